@@ -130,6 +130,8 @@ class RollbackBlocks(unittest.TestCase):
                 said, r"(asked|ran) +GET /x .*\n +answer +503\n +(found|said) +refused"
             )
             self.assertEqual("reprise resume" in said, form.startswith("run"))
+            again = self.place.reprise("run", "work", status=1)
+            self.assertEqual("can be resumed" in again, form.startswith("run"))
 
     def test_a_stored_run_keeps_the_order(self):
         if version := os.environ.get("RECORD"):

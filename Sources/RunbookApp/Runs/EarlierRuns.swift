@@ -24,7 +24,9 @@ import RunbookReport
     let own = all.filter { $0.identity == identity && $0.notStarted == nil && $0.id != run }
     result.last = own.first
     if let last = own.first, !last.isOver, let state = try? await store.state(of: last.id) {
-      if last.state == .ended(.failed), state.isDeadEnd || state.isFinishedDiagnosis {
+      if last.state == .ended(.failed),
+        state.isDeadEnd || state.isFinishedDiagnosis || isRefusal(state)
+      {
         result.last = nil
       }
       result.busyMachineCount = Set(state.inFlight.map { state.attempts[$0]?.task.host }).count
@@ -35,5 +37,10 @@ import RunbookReport
     _ = try? await store.forEachFact(of: model.id) { lengths.take($0.fact) }
     result.lengths = lengths.longest
     return result
+  }
+
+  /// It has changed nothing, and has itself asked for a new run.
+  private static func isRefusal(_ state: RunState) -> Bool {
+    !state.hasTouchedHosts && RunSituation(asJournaled: state).next.main == .startAgain(on: nil)
   }
 }
