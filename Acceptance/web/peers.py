@@ -13,7 +13,8 @@ from served import eventually, free_port, is_listening
 
 
 class Host:
-    def __init__(self, place, name):
+    def __init__(self, place, name, variables=""):
+        self.variables = variables
         self.place, self.name, self.port = place, name, free_port()
         self.key = place.directory / "key"
         if not self.key.exists():
@@ -32,7 +33,7 @@ class Host:
             f"ListenAddress=127.0.0.1:{self.port}",
             f"HostKey={self.key}",
             f"AuthorizedKeysFile={self.key}.pub",
-            f"SetEnv=HOME={home} XDG_STATE_HOME={home}/remote",
+            f"SetEnv=HOME={home} XDG_STATE_HOME={home}/remote {self.variables}",
             "StrictModes=no",
             "PidFile=none",
         )

@@ -147,6 +147,13 @@ class Place:
         assert status in (None, done.returncode), (words, done.stdout, done.stderr)
         return done.stdout + (done.stderr if warnings or done.returncode else "")
 
+    def kill_when(self, condition, *words):
+        """Starts reprise, and kills it as soon as the condition holds."""
+        process = self.spawn(REPRISE, *words)
+        eventually(lambda: condition() or process.poll() is not None)
+        process.kill()
+        assert process.wait() == -signal.SIGKILL, words
+
     def runs(self):
         lines = self.reprise("runs", "--json", status=None).splitlines()
         return [json.loads(line) for line in lines if line.startswith("{")]

@@ -15,17 +15,25 @@ package struct CommandRunbook {
   ///   - words: the command's host pattern, split at its commas.
   ///   - inputs: for those of the site.
   package init(
-    _ command: AdHocCommand, on words: [String], in directory: RunbookDirectory, inventory path: String?, inputs: [String: String]
+    _ command: AdHocCommand, on words: [String], in directory: RunbookDirectory,
+    inventory path: String?, inputs: [String: String]
   ) throws(CommandError) {
-    let sample = try directory.load(generated: Self.text(command, hosts: ["none"]), as: AdHocCommand.listedName)
-    let (inventory, problems) = try RunbookDirectory.inventory(of: sample.plan, sources: sample.sources, override: path, runsAnsible: true)
+    let sample = try directory.load(generated: Self.text(command, hosts: ["none"]), as: "exec")
+    let (inventory, problems) = try RunbookDirectory.inventory(
+      of: sample.plan, sources: sample.sources, override: path, runsAnsible: true)
     if problems.contains(where: \.isError) { throw .mistakes(problems) }
     guard let inventory else {
-      throw .usage("there is no inventory to find `\(command.hosts)` in", help: "pass --inventory FILE, or declare one in runbooks/site.runbook")
+      throw .usage(
+        "there is no inventory to find `\(command.hosts)` in",
+        help: "pass --inventory FILE, or declare one in runbooks/site.runbook")
     }
-    let hosts = try HostLimit.hosts(words, in: HostCatalog(inventory), site: SiteHosts(directory, inventory, inputs: inputs), isLimit: false)
-    loaded = try directory.load(generated: Self.text(command, hosts: hosts), as: AdHocCommand.listedName)
-    let (bound, found) = Binder.bind(loaded.plan, inventory: inventory, inputs: inputs.merging(["exec_command": command.code]) { $1 }, sources: loaded.sources)
+    let hosts = try HostLimit.hosts(
+      words, in: HostCatalog(inventory), site: SiteHosts(directory, inventory, inputs: inputs),
+      isLimit: false)
+    loaded = try directory.load(generated: Self.text(command, hosts: hosts), as: "exec")
+    let (bound, found) = Binder.bind(
+      loaded.plan, inventory: inventory,
+      inputs: inputs.merging(["exec_command": command.code]) { $1 }, sources: loaded.sources)
     guard var bound else { throw .mistakes(found) }
     bound.groups["exec_hosts"] = hosts
     bound.command = command
@@ -35,7 +43,8 @@ package struct CommandRunbook {
   /// Without batches, a host that fails or is down holds up no other.
   private static func text(_ command: AdHocCommand, hosts: [String]) -> String {
     var secrets = TypedSecrets()
-    let title = Printable.words(of: Printable.text(secrets.hide(in: String(command.code.lines[0].prefix(500)))), width: 60)
+    let title = Printable.words(
+      of: Printable.text(secrets.hide(in: String(command.code.lines[0].prefix(500)))), width: 60)
     // A variable of an Ansible inventory is kept only if the runbook's text names it.
     let columns = QuotedCode(command.code).variables.filter { $0.hasPrefix("host_") }.withoutRepeats
     let step = """

@@ -7,7 +7,9 @@ extension DraftedRunbook {
     let title: String =
       self.title ?? name.prefix(1).uppercased() + name.dropFirst().replacing("-", with: " ")
     let declarations: [String] = self.declarations
-    let body: String = command?.batchSize.map { "rolling \(hosts?.group ?? "") by \($0) {\n\(self.body)}\n" } ?? self.body
+    let body: String =
+      command?.batchSize.map { "rolling \(hosts?.group ?? "") by \($0) {\n\(self.body)}\n" }
+      ?? self.body
     return "runbook \(name) \(title.literal) {\n" + declarations.map { "  \($0)\n" }.joined()
       + (declarations.isEmpty ? "" : "\n") + body + Self.comment(notes) + "}\n"
   }

@@ -64,12 +64,15 @@ package struct NewRunbook {
   @MainActor package func create(repeating run: RunState) throws(CommandError) {
     let (directory, file) = try target()
     var person = asksNothing ? nil : Questions(isInputTaken: false)
-    var draft = try DraftedRunbook(Path.name(of: String(file.dropLast(".runbook".count))), repeating: run, known: KnownHosts(directory))
+    var draft = try DraftedRunbook(
+      Path.name(of: String(file.dropLast(".runbook".count))), repeating: run,
+      known: KnownHosts(directory))
     try finish(&draft, &person, directory, file, isExample: false)
   }
 
   @MainActor private func finish(
-    _ draft: inout DraftedRunbook, _ person: inout Questions?, _ directory: RunbookDirectory, _ file: String, isExample: Bool
+    _ draft: inout DraftedRunbook, _ person: inout Questions?, _ directory: RunbookDirectory,
+    _ file: String, isExample: Bool
   ) throws(CommandError) {
     for index in draft.steps.indices where draft.steps[index].kind == .changes {
       try ask(about: index, of: &draft, &person, directory, file)

@@ -30,6 +30,7 @@ enum EventSamples {
     case .scopeEntered: "scopeEntered"
     case .scopeLeftOut: "scopeLeftOut"
     case .stepLeftOut: "stepLeftOut"
+    case .omitted: "omitted"
     case .stepStarted: "stepStarted"
     case .stepFailed: "stepFailed"
     case .groupResolved: "groupResolved"
@@ -141,7 +142,7 @@ enum EventSamples {
 
   private static let course: [Event] =
     [
-      .scopeEntered(instance), .scopeLeftOut(instance), .stepLeftOut(Instance("precheck/xfs")),
+      .scopeEntered(instance), .scopeLeftOut(instance), .stepLeftOut(Instance("precheck/xfs")), .omitted(instance),
       .stepStarted(Instance("precheck/xfs"), hosts: ["db-1", .local, "db-2"]),
       .stepStarted(instance, hosts: []),
       .groupResolved("standbys", batch: [], members: ["db-1", "db-2"]),

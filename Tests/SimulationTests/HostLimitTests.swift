@@ -1,3 +1,5 @@
+import GeneratedRuns
+import RunbookLanguage
 import RunbookTestSupport
 import Testing
 
@@ -79,7 +81,7 @@ struct HostLimitTests {
       """
     ).initialState
     #expect(try state.hosts(named: ["last", "db1"]) == ["db1", "db3"])
-    #expect(throws: NeitherHostNorGroup.self) { try state.hosts(named: ["db1", "db4"]) }
+    #expect(throws: HostPattern.Problem.noMatch("db4")) { try state.hosts(named: ["db1", "db4"]) }
   }
 
   private func only(_ hosts: String...) -> ResumeOptions {

@@ -11,11 +11,15 @@ package struct InputFile {
   package init(_ file: SourceFile) throws(CommandError) {
     path = file.name
     let bytes = file.normalized.bytes
-    guard bytes.count <= 1 << 20, !bytes.contains(0), let text = String(validating: bytes, as: UTF8.self) else {
+    guard bytes.count <= 1 << 20, !bytes.contains(0),
+      let text = String(validating: bytes, as: UTF8.self)
+    else {
       throw problem("it is not text, or is larger than 1 MiB")
     }
     if SavedText.trimmed(text).hasPrefix("{") {
-      guard case .object(let members)? = try? JSONReader.parse(bytes) else { throw problem("it is not valid JSON") }
+      guard case .object(let members)? = try? JSONReader.parse(bytes) else {
+        throw problem("it is not valid JSON")
+      }
       for member in members { try set(member.key, to: Self.text(of: member.value)) }
     } else {
       try read(lines: text.pieces(between: "\n"))
@@ -26,10 +30,16 @@ package struct InputFile {
 
   private mutating func read(lines: [String]) throws(CommandError) {
     var rest = zip(1..., lines).map { (number: $0, text: SavedText.trimmed($1)) }
-      .filter { !$0.text.isEmpty && !$0.text.hasPrefix("#") && $0.text != "---" && $0.text != "..." }[...]
+      .filter {
+        !$0.text.isEmpty && !$0.text.hasPrefix("#") && $0.text != "---" && $0.text != "..."
+      }[...]
     while let (number, line) = rest.popFirst() {
-      guard let match = line.prefixMatch(of: /(?:export +)?(\w+)[ \t]*(=|:(?:[ \t]|$))/) else { throw problem("line \(number) sets no input") }
-      let (name, written) = (String(match.1), SavedText.trimmed(String(line[match.range.upperBound...])))
+      guard let match = line.prefixMatch(of: /(?:export +)?(\w+)[ \t]*(=|:(?:[ \t]|$))/) else {
+        throw problem("line \(number) sets no input")
+      }
+      let (name, written) = (
+        String(match.1), SavedText.trimmed(String(line[match.range.upperBound...]))
+      )
       let isYAML = match.2 != "="
       guard isYAML, written.isEmpty || written.hasPrefix("#") else {
         try set(name, to: Self.value(written, isYAML: isYAML))
@@ -42,7 +52,9 @@ package struct InputFile {
   }
 
   private mutating func set(_ name: String, to value: String?) throws(CommandError) {
-    guard let value, !value.contains("{{") else { throw problem("`\(name)` is not a plain value or a list of them") }
+    guard let value, !value.contains("{{") else {
+      throw problem("`\(name)` is not a plain value or a list of them")
+    }
     if values.updateValue(value, forKey: name) != nil { throw problem("`\(name)` is given twice") }
   }
 
@@ -61,8 +73,11 @@ package struct InputFile {
     if let quoted = written.wholeMatch(of: /("(?:[^"\\]|\\.)*+")(?:\s+#.*)?/)?.1 {
       return (try? JSONReader.parse(Array(quoted.utf8)))?.text
     }
-    if let quoted = written.wholeMatch(of: /'((?:[^']|'')*+)'(?:\s+#.*)?/)?.1 { return String(quoted).replacing("''", with: isYAML ? "'" : "") }
-    let bare = SavedText.trimmed(String(written[..<(written.firstRange(of: /[ \t]#/)?.lowerBound ?? written.endIndex)]))
+    if let quoted = written.wholeMatch(of: /'((?:[^']|'')*+)'(?:\s+#.*)?/)?.1 {
+      return String(quoted).replacing("''", with: isYAML ? "'" : "")
+    }
+    let bare = SavedText.trimmed(
+      String(written[..<(written.firstRange(of: /[ \t]#/)?.lowerBound ?? written.endIndex)]))
     if bare.first.map((isYAML ? "\"'|>&*!{[#" : "\"'").contains) == true { return nil }
     return isYAML && (bare.contains(": ") || ["null", "~"].contains(bare)) ? nil : bare
   }
@@ -74,6 +89,8 @@ package struct InputFile {
   }
 
   private func problem(_ reason: String) -> CommandError {
-    .usage("--input @\(path): \(reason)", help: "write a JSON object, or one `name=value` or `name: value` per line, without templates")
+    .usage(
+      "--input @\(path): \(reason)",
+      help: "write a JSON object, or one `name=value` or `name: value` per line, without templates")
   }
 }

@@ -41,7 +41,9 @@ struct InventoryFile {
   private func parse() throws(CommandError) -> Reading {
     // Ansible runs every executable in a directory, so a mistyped path must not reach it.
     let markers = ["group_vars", "host_vars", "hosts", "hosts.ini", "hosts.yml", "hosts.yaml"]
-    if !path.isEmpty, TextFile.names(in: path).contains(where: { markers.contains($0.lowercased()) }) {
+    if !path.isEmpty,
+      TextFile.names(in: path).contains(where: { markers.contains($0.lowercased()) })
+    {
       return (nil, [AnsibleSource.notRun(on: SourceFile(name: path, bytes: []))])
     }
     let file = try TextFile.read(
@@ -54,7 +56,10 @@ struct InventoryFile {
 
   /// A directory needs all of Ansible's plugins, so its log has to show that no failed script was read as a list of hosts.
   private func export(_ source: String) -> Reading {
-    let plugins: [String] = Self.isScript(source) ? [AnsibleSource.scriptsOnly] : AnsibleSource.settings(toRead: TextFile.entries(in: source) ?? [source])
+    let plugins: [String] =
+      Self.isScript(source)
+      ? [AnsibleSource.scriptsOnly]
+      : AnsibleSource.settings(toRead: TextFile.entries(in: source) ?? [source])
     let verbosity: Int = TextFile.entries(in: source) == nil ? 0 : 3
     let command: [String] =
       plugins + [

@@ -12,14 +12,18 @@ package struct SiteHosts {
     (self.directory, self.inventory, self.inputs) = (directory, inventory, inputs)
   }
 
-  var groups: [String] { (try? directory.read(Path.join(directory.path, "site.runbook"))).map(SiteGroups.names) ?? [] }
+  var groups: [String] {
+    (try? directory.read(Path.join(directory.path, "site.runbook"))).map(SiteGroups.names) ?? []
+  }
 
   /// Nil if the site has no such group.
   func members(of group: String) throws(CommandError) -> [String]? {
     guard groups.contains(group) else { return nil }
-    let loaded = try directory.load(generated: "runbook members { step look on \(group) { check `true` } }\n", as: "(limit)")
+    let loaded = try directory.load(
+      generated: "runbook members { step look on \(group) { check `true` } }\n", as: "members")
     let own = inputs.filter { name, _ in loaded.plan.inputs.contains { $0.name == name } }
-    let (binding, diagnostics) = Binder.select(loaded.plan, inventory: inventory, inputs: own, sources: loaded.sources)
+    let (binding, diagnostics) = Binder.select(
+      loaded.plan, inventory: inventory, inputs: own, sources: loaded.sources)
     guard let binding else { throw .mistakes(diagnostics) }
     return binding.groups[group]
   }

@@ -35,12 +35,19 @@ import RunbookSystem
     run = state.runID
     let tasks = Dictionary(grouping: state.tasks.values, by: \.id.host)
     for host in state.binding.hosts.map(\.name) {
-      guard let task = tasks[host]?.first, let attempt = state.lastForwardAttempt(of: task), let end = attempt.end, let status = end.status
+      guard let task = tasks[host]?.first, let attempt = state.lastForwardAttempt(of: task),
+        let end = attempt.end, let status = end.status
       else { continue }
       var streams: [Printed] = []
-      for stream in OutputStream.allCases { streams.append(try await read(attempt.id, stream, store)) }
-      let ending = end.timedOut ? "timed out" : end.cancelled ? "cancelled" : status == 0 ? "" : "exit status \(status)"
-      let result = Result(streams: streams, ending: ending, incompleteHost: streams.contains(where: \.isCut) ? host : nil)
+      for stream in OutputStream.allCases {
+        streams.append(try await read(attempt.id, stream, store))
+      }
+      let ending =
+        end.timedOut
+        ? "timed out" : end.cancelled ? "cancelled" : status == 0 ? "" : "exit status \(status)"
+      let result = Result(
+        streams: streams, ending: ending,
+        incompleteHost: streams.contains(where: \.isCut) ? host : nil)
       if hosts[result] == nil { results.append(result) }
       hosts[result, default: []].append(host)
     }
@@ -48,26 +55,32 @@ import RunbookSystem
 
   /// Failures come last, next to the closing lines.
   package func lines(_ commands: Commands) -> [Line] {
-    (results.filter(\.ending.isEmpty) + results.filter { !$0.ending.isEmpty }).flatMap { result -> [Line] in
+    (results.filter(\.ending.isEmpty) + results.filter { !$0.ending.isEmpty }).flatMap {
+      result -> [Line] in
       let names = hosts[result] ?? []
       var heading = Line("── " + names.joined(separator: ", "), .strong)
       if names.count > 1 { heading.append(" (\(names.count) hosts)") }
       if !result.ending.isEmpty { heading.append(": " + result.ending, .bad) }
       let body = result.streams.filter { !$0.head.isEmpty }.flatMap {
-        $0.head.dropLast($0.head.last == 0x0A ? 1 : 0).split(separator: 0x0A, omittingEmptySubsequences: false)
+        $0.head.dropLast($0.head.last == 0x0A ? 1 : 0).split(
+          separator: 0x0A, omittingEmptySubsequences: false)
       }.map { Line("   " + Printable.line($0)) }
       guard result.streams.contains(where: { $0.isCut || !$0.digest.isEmpty }) else {
         return [heading] + (body.isEmpty ? [Line("   (no output)", .quiet)] : body)
       }
-      return [heading] + body + Line("   … incomplete:  ", .quiet).ending(with: commands.logs(run, "command@" + names[0]))
+      return [heading] + body
+        + Line("   … incomplete:  ", .quiet).ending(with: commands.logs(run, "command@" + names[0]))
     }
   }
 
-  private func read(_ key: AttemptKey, _ stream: OutputStream, _ store: any RunStore) async throws(JournalError) -> Printed {
+  private func read(_ key: AttemptKey, _ stream: OutputStream, _ store: any RunStore)
+    async throws(JournalError) -> Printed
+  {
     var (printed, position, pending) = (Printed(), OutputPosition(), [UInt8]()[...])
     var isOver = false
     while !isOver {
-      let pieces = try await store.output(of: run, key: key, stream, from: position, limit: 256 << 10)
+      let pieces = try await store.output(
+        of: run, key: key, stream, from: position, limit: 256 << 10)
       for piece in pieces {
         if case .bytes(let bytes, _) = piece { pending += bytes } else { printed.isCut = true }
       }
@@ -75,7 +88,11 @@ import RunbookSystem
       while pending.count >= (isOver ? 1 : Self.shownBytes) {
         let block = Array(pending.prefix(Self.shownBytes))
         pending = pending.dropFirst(block.count)
-        if printed.head.isEmpty { printed.head = block } else { printed.digest = SHA256.hash(printed.digest + block) }
+        if printed.head.isEmpty {
+          printed.head = block
+        } else {
+          printed.digest = SHA256.hash(printed.digest + block)
+        }
       }
     }
     return printed

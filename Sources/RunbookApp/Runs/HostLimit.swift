@@ -5,28 +5,43 @@ import RunbookReport
 /// Resolves the patterns of `--limit` to hosts.
 package enum HostLimit {
   /// For a run that has started, and so knows only its own hosts. Nil means all.
-  package static func hosts(_ words: [String], of state: RunState) throws(CommandError) -> Set<String>? {
+  package static func hosts(_ words: [String], of state: RunState) throws(CommandError) -> Set<
+    String
+  >? {
     if words.isEmpty { return nil }
-    let catalog = HostCatalog(state.binding.hosts + (state.binding.outside ?? [])).restricted(to: state)
+    let catalog = HostCatalog(state.binding.hosts + (state.binding.outside ?? [])).restricted(
+      to: state)
     return Set(try hosts(words, in: catalog, site: nil))
   }
 
   /// - Parameter isLimit: false for the hosts of `exec`.
-  package static func hosts(_ words: [String], in catalog: HostCatalog, site: SiteHosts?, isLimit: Bool = true) throws(CommandError) -> [String] {
+  package static func hosts(
+    _ words: [String], in catalog: HostCatalog, site: SiteHosts?, isLimit: Bool = true
+  ) throws(CommandError) -> [String] {
     var pattern = HostPattern(words, in: catalog)
-    if let site { try pattern.addGroups { (name) throws(CommandError) in try site.members(of: name) } }
+    if let site {
+      try pattern.addGroups { (name) throws(CommandError) in try site.members(of: name) }
+    }
     let (flag, owner) = isLimit ? ("--limit ", "this runbook") : ("", "the inventory")
     do throws(HostPattern.Problem) {
       return try pattern.hosts()
     } catch {
       let names = ((isLimit ? [] : site?.groups ?? []) + catalog.candidates).withoutRepeats
-      let choices = names.isEmpty ? "it has none" : "there are \(names.prefix(12).joined(separator: ", "))"
+      let choices =
+        names.isEmpty ? "it has none" : "there are \(names.prefix(12).joined(separator: ", "))"
       switch error {
       case .noMatch(let word):
         let isName = !word.contains(where: "*?[~".contains)
-        throw .usage("\(flag)\(word): \(owner) has no such host or group", help: (isName ? Suggestion.help(for: word, among: names) : nil) ?? choices)
-      case .invalid(let word, let reason): throw .usage("\(flag)\(word): \(reason)", help: "write a wildcard such as `web-*`, or `~` and a regular expression")
-      case .nothingLeft: throw .usage("\(flag)\(words.joined(separator: ",")) leaves no host of \(owner)", help: choices)
+        throw .usage(
+          "\(flag)\(word): \(owner) has no such host or group",
+          help: (isName ? Suggestion.help(for: word, among: names) : nil) ?? choices)
+      case .invalid(let word, let reason):
+        throw .usage(
+          "\(flag)\(word): \(reason)",
+          help: "write a wildcard such as `web-*`, or `~` and a regular expression")
+      case .nothingLeft:
+        throw .usage(
+          "\(flag)\(words.joined(separator: ",")) leaves no host of \(owner)", help: choices)
       }
     }
   }
@@ -35,16 +50,23 @@ package enum HostLimit {
 extension HostCatalog {
   fileprivate func restricted(to state: RunState) -> HostCatalog {
     var catalog = self
-    (catalog.eligible, catalog.declared) = (Set(state.binding.groups.values.joined()), state.namedGroups)
+    (catalog.eligible, catalog.declared) = (
+      Set(state.binding.groups.values.joined()), state.namedGroups
+    )
     return catalog
   }
 }
 
 extension Binding {
-  package func limited(to words: [String], _ plan: Plan, _ inventory: Inventory?) throws(CommandError) -> Binding {
+  package func limited(to words: [String], _ plan: Plan, _ inventory: Inventory?)
+    throws(CommandError) -> Binding
+  {
     if words.isEmpty { return self }
-    let catalog = (inventory.map(HostCatalog.init) ?? HostCatalog(hosts)).restricted(to: RunState(plan: plan, binding: self))
-    let site = inventory.map { SiteHosts(RunbookDirectory(of: plan.origin.file), $0, inputs: inputs.mapValues(\.inputText)) }
+    let catalog = (inventory.map(HostCatalog.init) ?? HostCatalog(hosts)).restricted(
+      to: RunState(plan: plan, binding: self))
+    let site = inventory.map {
+      SiteHosts(RunbookDirectory(of: plan.origin.file), $0, inputs: inputs.mapValues(\.inputText))
+    }
     return limited(to: Set(try HostLimit.hosts(words, in: catalog, site: site)))
   }
 }

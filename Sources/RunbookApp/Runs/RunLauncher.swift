@@ -139,7 +139,8 @@ import RunbookSystem
       [identity.name] + (identity.environment.map { ["--environment=" + $0] } ?? [])
     func words(_ shown: (String) -> String) -> [String] {
       start + passed.sorted { $0.key < $1.key }.map { "--input=\($0.key)=\(shown($0.value))" }
-        + (limit.flatMap { $0.isEmpty ? nil : ["--limit=" + $0] } ?? []) + steps.arguments + overrides.map(\.argument)
+        + (limit.flatMap { $0.isEmpty ? nil : ["--limit=" + $0] } ?? []) + steps.arguments
+        + overrides.map(\.argument)
     }
     let mask = CredentialMask(
       inputs.plan, Binding(hosts: [], groups: [:], inputs: passed.mapValues(Value.string)))

@@ -47,6 +47,7 @@ extension RunState {
 
   /// Whether a skipped block stays skipped: its `when` is still false, or another alternative has started.
   func isStillLeftOut(_ scope: Instance) -> Bool {
+    if index.node(named: scope.path).map(omits(node:)) == true { return true }
     guard let node = index.node(named: scope.path),
       case .sequence(_, let when?, let environment?) = index[node].kind
     else { return false }

@@ -28,7 +28,8 @@ package struct LimitedApprovals {
   private func first(where isSkipped: (_ guard: Step, _ change: Step) -> Bool) -> Skip? {
     guard state.binding.lost != nil else { return nil }
     let steps = state.index.steps.filter {
-      narrowing.isDecidedDuringRun($0) && !state.omits($0.path) || state.selects(nil, for: Instance($0.path)) != false
+      narrowing.isDecidedDuringRun($0) && !state.omits($0.path)
+        || state.selects(nil, for: Instance($0.path)) != false
     }
     for change in steps
     where (change.changesHost || change.pointOfNoReturn != nil) && !narrowing.removes(change) {

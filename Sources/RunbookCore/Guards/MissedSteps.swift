@@ -20,7 +20,8 @@ extension RunState {
     }
     let why =
       safeguard == .skippedGuard
-      ? "did not run because of " + (missed.contains { omits($0.path) } ? "the choice of steps" : "--limit")
+      ? "did not run because of "
+        + (missed.contains { omits($0.path) } ? "the choice of steps" : "--limit")
       : "had no host left"
         + (index.pointsOfNoReturn.isEmpty ? "" : ", and the run has a point of no return")
     let needed = Safeguard.allCases.filter(missed.map(\.safeguard).contains)
@@ -75,7 +76,8 @@ extension RunState {
       (stepsWithoutHosts(before: id, step) + questionsSkippedByDefault(before: id)).map {
         MissedStep(path: $0, safeguard: .missedStep)
       }
-      + (LimitedApprovals(self).skipped(before: id, step) + OmittedGuards(self).guards(of: step)).map {
+      + (LimitedApprovals(self).skipped(before: id, step) + OmittedGuards(self).guards(of: step))
+      .map {
         MissedStep(path: $0, safeguard: .skippedGuard)
       }
     return (all + missedRollbackSteps(of: step)).filter { !waivedSteps.contains($0) }

@@ -44,8 +44,12 @@ struct BlockScheduler {
     }
   }
 
-  private func passOver(_ place: Instance, mayStart: Bool, _ pass: inout SchedulingPass) -> Advancement {
-    if pass.state.steps[place]?.isLeftOut == true || pass.state.leftOutScopes.contains(place) { return .ended }
+  private func passOver(_ place: Instance, mayStart: Bool, _ pass: inout SchedulingPass)
+    -> Advancement
+  {
+    if pass.state.steps[place]?.isLeftOut == true || pass.state.leftOutScopes.contains(place) {
+      return .ended
+    }
     guard mayStart, !pass.gate.isHeld else { return .idle }
     pass.record(.omitted(place))
     return .ended
@@ -228,7 +232,12 @@ struct BlockScheduler {
       }
     }
     if !hasTried {
-      pass.record(.stepFailed(block, .notStarted("the `when` of every \(pass.state.binding.omitted == nil ? "" : "selected ")alternative is false")))
+      pass.record(
+        .stepFailed(
+          block,
+          .notStarted(
+            "the `when` of every \(pass.state.binding.omitted == nil ? "" : "selected ")alternative is false"
+          )))
     }
     return .failed
   }

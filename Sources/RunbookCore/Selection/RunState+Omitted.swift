@@ -1,7 +1,9 @@
 /// The steps that a `StepSelection` leaves out, and their outputs.
 extension RunState {
   /// Those to tell a person about.
-  package var omittedSteps: [StepPath] { (binding.omitted ?? []).filter { index.step($0)?.rollbackBlock == nil } }
+  package var omittedSteps: [StepPath] {
+    (binding.omitted ?? []).filter { index.step($0)?.rollbackBlock == nil }
+  }
 
   package func omits(_ step: StepPath) -> Bool { binding.omitted?.contains(step) ?? false }
 
@@ -13,7 +15,9 @@ extension RunState {
 
   /// Why the output has no value, not even its default: `lag = 0` would say that somebody has looked.
   func omission(of output: OutputReference) -> String? {
-    guard binding.omitted != nil, let writer = output.writers.last, output.writers.allSatisfy({ omits($0) }) else { return nil }
+    guard binding.omitted != nil, let writer = output.writers.last,
+      output.writers.allSatisfy({ omits($0) })
+    else { return nil }
     return "`\(writer)` was not selected"
   }
 
@@ -21,8 +25,11 @@ extension RunState {
   package var firstReaderOfOmitted: (step: StepPath, output: OutputReference)? {
     guard binding.omitted != nil else { return nil }
     let narrowing = Narrowing(self)
-    for step in index.steps where !omits(step.path) && !narrowing.isRuledOutByInputs(step) && !narrowing.removes(step) {
-      if let output = outputs(neededBy: step).filter({ omission(of: $0) != nil }).min(by: { $0.name < $1.name }) {
+    for step in index.steps
+    where !omits(step.path) && !narrowing.isRuledOutByInputs(step) && !narrowing.removes(step) {
+      if let output = outputs(neededBy: step).filter({ omission(of: $0) != nil }).min(by: {
+        $0.name < $1.name
+      }) {
         return (step.path, output)
       }
     }
@@ -33,12 +40,19 @@ extension RunState {
     let table = plan.environments[step.environment]
     let (reads, known) = (StepReads(step, table), Set(table.meanings.keys.flatMap(NameTable.forms)))
     let own = known.filter(reads.needs).union(reads.readByScripts(known, in: plan))
-      .union((step.requires + step.unless + step.checks + step.rollbackChecks).flatMap(\.names) + (step.condition?.names ?? []))
+      .union(
+        (step.requires + step.unless + step.checks + step.rollbackChecks).flatMap(\.names)
+          + (step.condition?.names ?? []))
     var found = Array(outputs(named: own, in: step.environment))
-    found += outputs(named: Set(step.user?.names ?? []), in: step.userEnvironment ?? step.environment)
+    found += outputs(
+      named: Set(step.user?.names ?? []), in: step.userEnvironment ?? step.environment)
     for id in sequence(first: index.node(of: step.path) ?? index.root, next: { index[$0].parent }) {
-      if let (when, environment) = index[id].when { found += outputs(named: Set(when.names), in: environment) }
-      if let loop = index[id].loop { found += outputs(named: Set(loop.items?.list.names ?? []), in: loop.environment) }
+      if let (when, environment) = index[id].when {
+        found += outputs(named: Set(when.names), in: environment)
+      }
+      if let loop = index[id].loop {
+        found += outputs(named: Set(loop.items?.list.names ?? []), in: loop.environment)
+      }
     }
     return found + Narrowing(self).groups(of: step.path).flatMap(selectors)
   }

@@ -10,7 +10,9 @@ extension Binding {
   /// A copy that runs only the selected steps.
   ///
   /// - Parameter earlier: the run that adopts this plan. Its steps stay in or out, wherever the edit has moved them.
-  package func selecting(_ selection: StepSelection, of plan: Plan, after earlier: RunState? = nil) throws(SelectionProblem) -> Binding {
+  package func selecting(_ selection: StepSelection, of plan: Plan, after earlier: RunState? = nil)
+    throws(SelectionProblem) -> Binding
+  {
     if selection.isEmpty { return self }
     let index = PlanIndex(plan)
     var kept = try selection.steps(in: index)
@@ -22,7 +24,10 @@ extension Binding {
     if chosen.isEmpty { throw .nothingLeft }
     var binding = self
     binding.selection = selection
-    binding.omitted = index.steps.filter { $0.followsOthers ? !index.isNeeded($0, by: chosen) : !kept.contains($0.path) }.map(\.path).unlessEmpty
+    binding.omitted =
+      index.steps.filter {
+        $0.followsOthers ? !index.isNeeded($0, by: chosen) : !kept.contains($0.path)
+      }.map(\.path).unlessEmpty
     return binding
   }
 }
@@ -49,8 +54,12 @@ extension PlanIndex {
     guard let node = fitting.first(where: { $0.name == name }) ?? fitting.first else {
       throw .unknown(name, candidates: selectableNames)
     }
-    guard node.name == name || fitting.count == 1 else { throw .ambiguous(name, paths: fitting.map(\.name)) }
-    let inside = steps.filter { !$0.followsOthers && encloses(Instance(node.name), Instance($0.path)) }
+    guard node.name == name || fitting.count == 1 else {
+      throw .ambiguous(name, paths: fitting.map(\.name))
+    }
+    let inside = steps.filter {
+      !$0.followsOthers && encloses(Instance(node.name), Instance($0.path))
+    }
     if inside.isEmpty { throw .dependent(name) }
     return inside.map(\.path)
   }
@@ -62,7 +71,8 @@ extension PlanIndex {
     guard let scope = node(named: block).flatMap({ self[$0].parent }) else { return true }
     return chosen.contains {
       $0.undoneBy == block
-        || $0.changesHost && encloses(Instance(self[scope].name), Instance($0.path)) && follows(Instance($0.path), Instance(block))
+        || $0.changesHost && encloses(Instance(self[scope].name), Instance($0.path))
+          && follows(Instance($0.path), Instance(block))
     }
   }
 }

@@ -68,12 +68,13 @@ struct AbsentValues {
 
   /// Whether the step that sets the output did not run where it should have.
   func isWithheld(_ output: OutputReference) -> Bool {
-    state.omission(of: output) != nil || output.writers.contains { writer in
-      let own = tasks(of: writer)
-      return own.isEmpty
-        ? isLimited(writer)
-        : own.allSatisfy { $0.hasFailed || Participation(of: $0.id, in: state).isGone }
-    }
+    state.omission(of: output) != nil
+      || output.writers.contains { writer in
+        let own = tasks(of: writer)
+        return own.isEmpty
+          ? isLimited(writer)
+          : own.allSatisfy { $0.hasFailed || Participation(of: $0.id, in: state).isGone }
+      }
   }
 
   /// Whether no host has given the output a value, and it has no default.
@@ -138,7 +139,8 @@ struct AbsentValues {
 
   /// Whether the output might lack a value although it comes from an earlier step.
   private func isDue(_ output: OutputReference) -> Bool {
-    (output.defaultValue == nil || !state.unknownOutputs.isEmpty || state.omission(of: output) != nil) && comesEarlier(output)
+    (output.defaultValue == nil || !state.unknownOutputs.isEmpty
+      || state.omission(of: output) != nil) && comesEarlier(output)
   }
 
   private func comesEarlier(_ output: OutputReference) -> Bool {

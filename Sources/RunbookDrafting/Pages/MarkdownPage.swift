@@ -51,7 +51,8 @@ struct MarkdownPage {
   /// Wikis put no-break spaces before and after the marks of headings, lists and fences, which hides them.
   static func withPlainMarkup(_ line: String) -> String {
     guard line.unicodeScalars.contains(where: SavedText.isNoBreakSpace) else { return line }
-    let plain: String = String(String.UnicodeScalarView(line.unicodeScalars.map { SavedText.isNoBreakSpace($0) ? " " : $0 }))
+    let plain: String = String(
+      String.UnicodeScalarView(line.unicodeScalars.map { SavedText.isNoBreakSpace($0) ? " " : $0 }))
     let markup = /(?:[ \t>]|[-*+] |\d+[.)] |\[[ xX]\] )*(?:(?:\#{1,6} |```|~~~).*|[-=]+ *$)?/
     let count: Int = plain.prefixMatch(of: markup)?.0.unicodeScalars.count ?? 0
     return String(plain.unicodeScalars.prefix(count)) + String(line.unicodeScalars.dropFirst(count))

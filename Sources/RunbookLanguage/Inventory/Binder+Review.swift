@@ -122,7 +122,8 @@ extension Binder {
         at: origin, help: "declare it as a `secret` instead", severity: .warning)
     }
     diagnostics.report(
-      contentsOf: RouteReader.warnings(about: selected.sorted().map { inventory.rows[$0].host }, in: inventory.file))
+      contentsOf: RouteReader.warnings(
+        about: selected.sorted().map { inventory.rows[$0].host }, in: inventory.file))
   }
 
   private mutating func warnAboutAddresses(_ inventory: Inventory) {

@@ -10,7 +10,10 @@ struct RouteReader {
 
   /// For each program, the variables after `ansible_PROGRAM_` that become options of its `exec`.
   private static let options: [ContainerClient.Program: KeyValuePairs<String, String>] = [
-    .kubectl: ["kubeconfig": "kubeconfig", "config": "kubeconfig", "context": "context", "namespace": "namespace", "container": "container"]
+    .kubectl: [
+      "kubeconfig": "kubeconfig", "config": "kubeconfig", "context": "context",
+      "namespace": "namespace", "container": "container",
+    ]
   ]
 
   private let row: Inventory.Row
@@ -18,12 +21,17 @@ struct RouteReader {
   private let positions: [String: Int]
 
   static func apply(to inventory: inout Inventory) {
-    guard ["ansible_connection", "reprise_connection", "reprise_via"].contains(where: inventory.columns.contains) else { return }
+    guard
+      ["ansible_connection", "reprise_connection", "reprise_via"].contains(
+        where: inventory.columns.contains)
+    else { return }
     let original = inventory
     let positions = Dictionary(zip(original.rows.map(\.host.name), 0...)) { first, _ in first }
     for (position, row) in original.rows.enumerated() where row.problem == nil {
       do {
-        inventory.rows[position].host = try RouteReader(row: row, inventory: original, positions: positions).routed()
+        inventory.rows[position].host = try RouteReader(
+          row: row, inventory: original, positions: positions
+        ).routed()
       } catch {
         inventory.rows[position].problem = Diagnostic(
           .unusableVariable, "`\(error.variable)` of host `\(row.host.name)` \(error.reason)",
@@ -35,16 +43,22 @@ struct RouteReader {
   /// About the first host that is not reached as its name or its plugin suggests.
   static func warnings(about hosts: [Host], in file: SourceFile) -> [Diagnostic] {
     func warning(_ summary: String, _ help: String) -> Diagnostic {
-      Diagnostic(.unusableVariable, summary, at: Place(file, SourceRange(0, 0), isQuoted: false), help: help, severity: .warning)
+      Diagnostic(
+        .unusableVariable, summary, at: Place(file, SourceRange(0, 0), isQuoted: false), help: help,
+        severity: .warning)
     }
     let undeclared = hosts.filter { $0.columns["reprise_connection", default: ""].isEmpty }
-    return undeclared.filter { $0.route == nil && !isSSH($0.columns["ansible_connection"] ?? "") }.prefix(1).map {
-      warning(
-        "`ansible_connection` of host `\($0.name)` is ignored",
-        "only ssh, local, docker, podman and kubectl are known, so it is reached over SSH; `reprise_connection=ssh` confirms that")
-    }
+    return undeclared.filter { $0.route == nil && !isSSH($0.columns["ansible_connection"] ?? "") }
+      .prefix(1).map {
+        warning(
+          "`ansible_connection` of host `\($0.name)` is ignored",
+          "only ssh, local, docker, podman and kubectl are known, so it is reached over SSH; `reprise_connection=ssh` confirms that"
+        )
+      }
       + undeclared.filter { $0.route == .local && !isLoopback($0.address) }.prefix(1).map {
-        warning("the steps of host `\($0.name)` run on this machine, since its `ansible_connection` is local", "set `reprise_connection` to `local` to confirm that, or to `ssh`")
+        warning(
+          "the steps of host `\($0.name)` run on this machine, since its `ansible_connection` is local",
+          "set `reprise_connection` to `local` to confirm that, or to `ssh`")
       }
   }
 
@@ -52,18 +66,26 @@ struct RouteReader {
     var host = row.host
     let own = try value("reprise_connection")
     let plugin = try connection()
-    if let program = ContainerClient.Program(rawValue: plugin == "docker_api" ? "docker" : plugin) { return try container(program) }
+    if let program = ContainerClient.Program(rawValue: plugin == "docker_api" ? "docker" : plugin) {
+      return try container(program)
+    }
     if try value("reprise_via") != nil {
-      throw Problem(variable: "reprise_via", reason: "is only for containers", help: "for a jump host, use ProxyJump in ~/.ssh/config")
+      throw Problem(
+        variable: "reprise_via", reason: "is only for containers",
+        help: "for a jump host, use ProxyJump in ~/.ssh/config")
     }
     if plugin == "local" {
       // Inventories say this of a remote device that a module manages from here. Its steps are not meant for this machine.
       guard own != nil || host.address == host.name || Self.isLoopback(host.address) else {
-        throw Problem(variable: "ansible_connection", reason: "is local, but its address is \(host.address)", help: "set `reprise_connection` to `ssh`, or to `local` for this machine")
+        throw Problem(
+          variable: "ansible_connection", reason: "is local, but its address is \(host.address)",
+          help: "set `reprise_connection` to `ssh`, or to `local` for this machine")
       }
       host.route = .local
     } else if own != nil, plugin != "ssh" {
-      throw Problem(variable: "reprise_connection", reason: "is not known", help: "use ssh, local, docker, podman or kubectl")
+      throw Problem(
+        variable: "reprise_connection", reason: "is not known",
+        help: "use ssh, local, docker, podman or kubectl")
     }
     return host
   }
@@ -77,24 +99,34 @@ struct RouteReader {
   private func container(_ program: ContainerClient.Program) throws(Problem) -> Host {
     let prefix = "ansible_\(program.rawValue)_"
     let (isPod, known) = (program == .kubectl, Self.options[program] ?? [:])
-    let understood = known.map(\.key) + ["timeout", "extra_args"] + (isPod ? ["pod"] : ["host", "user"])
+    let understood =
+      known.map(\.key) + ["timeout", "extra_args"] + (isPod ? ["pod"] : ["host", "user"])
     // Another one may choose a daemon or a cluster, in which the name is another container.
-    for variable in inventory.columns where variable.hasPrefix(prefix) && !understood.contains(String(variable.dropFirst(prefix.count))) {
+    for variable in inventory.columns
+    where variable.hasPrefix(prefix)
+      && !understood.contains(String(variable.dropFirst(prefix.count)))
+    {
       if try value(variable) != nil { throw Self.unsupported(variable) }
     }
     var options: [String] = []
     for (variable, option) in known {
       guard let text = try word(prefix + variable) else { continue }
       if option == "kubeconfig", text.first != "/" {
-        throw Problem(variable: prefix + variable, reason: "is not an absolute path", help: "a run may be resumed from another directory")
+        throw Problem(
+          variable: prefix + variable, reason: "is not an absolute path",
+          help: "a run may be resumed from another directory")
       }
       options.append("--\(option)=\(text)")
     }
-    var host = Host(name: row.host.name, address: try word(prefix + (isPod ? "pod" : "host")) ?? row.host.address, columns: row.host.columns)
+    var host = Host(
+      name: row.host.name, address: try word(prefix + (isPod ? "pod" : "host")) ?? row.host.address,
+      columns: row.host.columns)
     if !isPod { host.user = try word(prefix + "user") ?? row.host.user }
     try Self.requirePlain(host.address, of: "address")
     if let user = host.user { try Self.requirePlain(user, of: "user") }
-    host.route = .container(ContainerClient(program, options: options, on: try machine(extraArguments: prefix + "extra_args")))
+    host.route = .container(
+      ContainerClient(
+        program, options: options, on: try machine(extraArguments: prefix + "extra_args")))
     return host
   }
 
@@ -105,22 +137,34 @@ struct RouteReader {
     if arguments != nil, daemon == nil { throw Self.unsupported(variable) }
     if let name = via, let position = positions[name] {
       let other = inventory.rows[position]
-      guard other.problem == nil, Self.isSSH(try RouteReader(row: other, inventory: inventory, positions: positions).connection()) else {
-        throw Problem(variable: "reprise_via", reason: "names `\(name)`, which can't be reached over SSH", help: "name the machine that runs the container")
+      guard other.problem == nil,
+        Self.isSSH(
+          try RouteReader(row: other, inventory: inventory, positions: positions).connection())
+      else {
+        throw Problem(
+          variable: "reprise_via", reason: "names `\(name)`, which can't be reached over SSH",
+          help: "name the machine that runs the container")
       }
       var machine = other.host
       machine.columns = [:]
       return machine
     }
     guard let login = via ?? daemon.map(String.init) else { return nil }
-    guard let rows = HostList.parse(SourceFile(name: "", text: login))?.rows, rows.count == 1, rows[0].problem == nil else {
-      throw Problem(variable: "reprise_via", reason: "is not one host", help: "give a host of the inventory, or [user@]host[:port]")
+    guard let rows = HostList.parse(SourceFile(name: "", text: login))?.rows, rows.count == 1,
+      rows[0].problem == nil
+    else {
+      throw Problem(
+        variable: "reprise_via", reason: "is not one host",
+        help: "give a host of the inventory, or [user@]host[:port]")
     }
     return rows[0].host
   }
 
   private func value(_ variable: String) throws(Problem) -> String? {
-    if let obstacle = row.obstacles[variable] { throw Problem(variable: variable, reason: "is " + obstacle.rawValue, help: "give it a plain value") }
+    if let obstacle = row.obstacles[variable] {
+      throw Problem(
+        variable: variable, reason: "is " + obstacle.rawValue, help: "give it a plain value")
+    }
     return row.host.columns[variable].flatMap { $0.isEmpty ? nil : $0 }
   }
 
@@ -133,15 +177,27 @@ struct RouteReader {
   /// Such a word is no option, and is the same in every login shell.
   private static func requirePlain(_ text: String, of variable: String) throws(Problem) {
     if text.first == "-" || ShellQuoting.word(text) != text {
-      throw Problem(variable: variable, reason: "has special characters", help: "use letters, digits and `._-/:@`, and no `-` first")
+      throw Problem(
+        variable: variable, reason: "has special characters",
+        help: "use letters, digits and `._-/:@`, and no `-` first")
     }
   }
 
   private static func unsupported(_ variable: String) -> Problem {
-    Problem(variable: variable, reason: "is not supported", help: "configure the client itself, as with DOCKER_HOST or a kubeconfig; `reprise_via` names a machine to run it on")
+    Problem(
+      variable: variable, reason: "is not supported",
+      help:
+        "configure the client itself, as with DOCKER_HOST or a kubeconfig; `reprise_via` names a machine to run it on"
+    )
   }
 
-  private static func plugin(_ name: String) -> String { String(name.split(separator: ".").last ?? "") }
-  private static func isSSH(_ name: String) -> Bool { ["", "ssh", "smart", "paramiko", "paramiko_ssh"].contains(plugin(name)) }
-  private static func isLoopback(_ address: String) -> Bool { ["localhost", "127.0.0.1", "::1"].contains(address) }
+  private static func plugin(_ name: String) -> String {
+    String(name.split(separator: ".").last ?? "")
+  }
+  private static func isSSH(_ name: String) -> Bool {
+    ["", "ssh", "smart", "paramiko", "paramiko_ssh"].contains(plugin(name))
+  }
+  private static func isLoopback(_ address: String) -> Bool {
+    ["localhost", "127.0.0.1", "::1"].contains(address)
+  }
 }

@@ -18,6 +18,9 @@ package struct AdHocCommand: Codable, Hashable, Sendable {
 
   /// Those of `exec`, without the code.
   package var arguments: [String] {
-    [hosts] + [("--by", batchSize), ("--as", user), ("--timeout", timeout)].flatMap { name, value in value.map { [name, $0] } ?? [] }
+    [hosts]
+      + [("--by", batchSize), ("--as", user), ("--timeout", timeout)].flatMap { name, value in
+        value.map { [name, $0] } ?? []
+      }
   }
 }

@@ -8,7 +8,9 @@ package enum HostRoute: Codable, Hashable, Sendable, CustomStringConvertible {
   /// `docker on app-1`. It differs between routes on which one name may be two containers.
   package var description: String {
     guard case .container(let client) = self else { return "local" }
-    return ([client.program.rawValue] + client.options + (client.machine.map { ["on", $0.address] } ?? [])).joined(separator: " ")
+    return
+      ([client.program.rawValue] + client.options
+      + (client.machine.map { ["on", $0.address] } ?? [])).joined(separator: " ")
   }
 }
 

@@ -13,7 +13,8 @@ package enum PlanFeature: String, Codable, Hashable, Sendable, CaseIterable {
 
 extension Binding {
   package var features: [PlanFeature] {
-    (selection == nil ? [] : [.stepSelections]) + (hosts.contains { $0.route != nil } ? [.hostRoutes] : [])
+    (selection == nil ? [] : [.stepSelections])
+      + (hosts.contains { $0.route != nil } ? [.hostRoutes] : [])
   }
 }
 

@@ -12,6 +12,7 @@ package struct StepSelection: Codable, Hashable, Sendable {
 
   /// The options of `run` that give it.
   package var arguments: [String] {
-    (startAt.map { ["--start-at=" + $0] } ?? []) + only.map { "--only=" + $0 } + skip.map { "--skip=" + $0 }
+    (startAt.map { ["--start-at=" + $0] } ?? []) + only.map { "--only=" + $0 }
+      + skip.map { "--skip=" + $0 }
   }
 }

@@ -135,7 +135,9 @@ struct ReportSummary {
     items += document.situation.stillChanged.pending(in: state, words).map {
       Item(name: $0.label, value: $0.text)
     }
-    items += document.situation.notRun(words).map { Item(name: $0.title, value: words.list($0.steps)) }
+    items += document.situation.notRun(words).map {
+      Item(name: $0.title, value: words.list($0.steps))
+    }
     for rows in ReportPage.grouped(document.rows, by: \.task.step) {
       guard let note = rows.lazy.compactMap(pending).first else { continue }
       items.append(Item(name: rows[0].title ?? rows[0].task.step, value: note))

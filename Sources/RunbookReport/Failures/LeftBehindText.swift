@@ -69,7 +69,9 @@ struct LeftBehindText {
 
   private var skipped: [Line] {
     [(situation.skippedByLimit, "no host within --limit"), (situation.notSelected, "not selected")]
-      .filter { !$0.0.isEmpty }.map { head(.abandoned, Words.list($0, most: 12), " not run: " + $1) }
+      .filter { !$0.0.isEmpty }.map {
+        head(.abandoned, Words.list($0, most: 12), " not run: " + $1)
+      }
   }
 
   private func head(_ shown: ShownState, _ subject: String, _ rest: String) -> Line {

@@ -23,7 +23,8 @@ struct LoopFocus: Sendable {
 
   mutating func take(_ fact: Fact, _ state: RunState) {
     switch fact.event {
-    case .stepStarted(let place, _), .stepLeftOut(let place), .omitted(let place), .scopeLeftOut(let place),
+    case .stepStarted(let place, _), .stepLeftOut(let place), .omitted(let place),
+      .scopeLeftOut(let place),
       .stepFailed(let place, _), .itemsFixed(let place, _, _):
       move(to: place, at: fact.time, state)
     case .attemptStarted(let id, _): move(to: id.instance, at: fact.time, state)

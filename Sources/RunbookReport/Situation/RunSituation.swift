@@ -45,10 +45,17 @@ package struct RunSituation: Sendable {
   }
 
   /// Both kinds of steps that the run leaves out from its start, if it has any.
-  package func notRun(_ words: ReportWords) -> [(title: String, reason: String, steps: [StepPath])] {
+  package func notRun(_ words: ReportWords) -> [(title: String, reason: String, steps: [StepPath])]
+  {
     [
-      (words.skippedByLimit, words("no host within the limit", "aucun hôte dans la limite"), skippedByLimit),
-      (words("Left out at the start", "Écarté au lancement"), words("not selected", "non sélectionné"), notSelected),
+      (
+        words.skippedByLimit, words("no host within the limit", "aucun hôte dans la limite"),
+        skippedByLimit
+      ),
+      (
+        words("Left out at the start", "Écarté au lancement"),
+        words("not selected", "non sélectionné"), notSelected
+      ),
     ].filter { !$0.2.isEmpty }
   }
 

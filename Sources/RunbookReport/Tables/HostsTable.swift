@@ -29,7 +29,10 @@ package struct HostsTable {
         table.add([name, Line(note, .quiet)])
       }
       for host in group.hosts {
-        let cells = [host.name, host.address + (host.route.map { " (\($0))" } ?? ""), host.user ?? "-", host.port?.description ?? "-"]
+        let cells = [
+          host.name, host.address + (host.route.map { " (\($0))" } ?? ""), host.user ?? "-",
+          host.port?.description ?? "-",
+        ]
         table.add([name] + cells.map { Line(Printable.text($0)) })
       }
     }
@@ -51,7 +54,8 @@ package struct HostsTable {
     func write(to json: inout JSONWriter) {
       json.object {
         $0.fields(
-          ("name", host.name), ("address", host.address), ("user", host.user), ("port", host.port), ("connection", host.route?.description))
+          ("name", host.name), ("address", host.address), ("user", host.user), ("port", host.port),
+          ("connection", host.route?.description))
       }
     }
   }

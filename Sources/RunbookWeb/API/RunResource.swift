@@ -39,7 +39,8 @@ struct RunResource: Encodable {
       leftHalfDone: situation.stillChanged.dropped.map(\.description),
       decisions: situation.decisions.filter(reader.mayMake).map { Decision($0, state) },
       leftBehind: situation.leftBehind.map(LeftBehind.init),
-      skippedByLimit: situation.skippedByLimit, notSelected: situation.notSelected, result: situation.result)
+      skippedByLimit: situation.skippedByLimit, notSelected: situation.notSelected,
+      result: situation.result)
   }
 
   /// Both parts share one object.

@@ -29,7 +29,11 @@ import RunbookReport
 
   private func preview(_ visit: Visit) async throws -> Response {
     let body = try JSONBody(
-      visit, fields: ["runbook", "environment", "inputs", "secrets", "limit", "only", "skip", "startAt", "override"])
+      visit,
+      fields: [
+        "runbook", "environment", "inputs", "secrets", "limit", "only", "skip", "startAt",
+        "override",
+      ])
     let asked = try request(body, visit)
     let preview = try await launcher.forecast(asked, asJSON: true)
     let done = preview.program
@@ -46,7 +50,11 @@ import RunbookReport
       throw JSONBody.invalid("`Idempotency-Key` must have 1 to 255 characters.")
     }
     let body = try JSONBody(
-      visit, fields: ["runbook", "environment", "inputs", "secrets", "limit", "only", "skip", "startAt", "override", "digest"])
+      visit,
+      fields: [
+        "runbook", "environment", "inputs", "secrets", "limit", "only", "skip", "startAt",
+        "override", "digest",
+      ])
     let digest = try body.string("digest").map { text in
       guard let digest = PreviewDigest(argument: text) else {
         throw JSONBody.invalid("`digest` must be the one that `/plans` has returned.")
@@ -96,8 +104,9 @@ import RunbookReport
       for: RunIdentity(body.required("runbook"), in: body.string("environment")),
       inputs: body.scalars("inputs"), secrets: body.scalars("secrets"),
       limit: limit(body.string("limit")),
-      steps: StepSelection(only: body.strings("only"), skip: body.strings("skip"), startAt: body.string("startAt")),
- overriding: body.overrides(of: "run"), by: visit.guest)
+      steps: StepSelection(
+        only: body.strings("only"), skip: body.strings("skip"), startAt: body.string("startAt")),
+      overriding: body.overrides(of: "run"), by: visit.guest)
   }
 
   /// A script's unset variable must not mean all hosts.

@@ -10,19 +10,25 @@ struct StepFields {
   static func read(_ form: [String: String]) -> StepSelection {
     // A field with only a comma is an error of `run`, not a run of all steps.
     func text(_ field: String) -> String? { form[field].flatMap { $0.isEmpty ? nil : $0 } }
-    return StepSelection(only: text("only").map { [$0] } ?? [], skip: text("skip").map { [$0] } ?? [], startAt: text("start-at"))
+    return StepSelection(
+      only: text("only").map { [$0] } ?? [], skip: text("skip").map { [$0] } ?? [],
+      startAt: text("start-at"))
   }
 
   static func values(of selection: StepSelection?) -> [String: String] {
     guard let selection else { return [:] }
-    return ["only": selection.only.joined(separator: ","), "skip": selection.skip.joined(separator: ","), "start-at": selection.startAt ?? ""]
+    return [
+      "only": selection.only.joined(separator: ","), "skip": selection.skip.joined(separator: ","),
+      "start-at": selection.startAt ?? "",
+    ]
   }
 
   var markup: Markup {
     let names = PlanIndex(plan).selectableNames
     if names.count < 2 { return "" }
     let labels = [
-      ("start-at", words("Start at", "Commencer à")), ("only", words("Run only these", "Seulement celles-ci")),
+      ("start-at", words("Start at", "Commencer à")),
+      ("only", words("Run only these", "Seulement celles-ci")),
       ("skip", words("Skip these", "Omettre celles-ci")),
     ]
     let fields = labels.map { name, label -> Markup in

@@ -47,7 +47,9 @@ import RunbookSystem
       try await visit.guest.sees(runs.store.summary(of: id))
     else { throw JournalError.noSuchRun(id, suggestions: []) }
     let state = try await runs.store.state(of: id)
-    let fields = InputFields.values(of: state, onlyGiven: true).merging(StepFields.values(of: state.binding.selection)) { $1 }
+    let fields = InputFields.values(of: state, onlyGiven: true).merging(
+      StepFields.values(of: state.binding.selection)
+    ) { $1 }
     return fields.merging(["limit": description.limit.joined(separator: ",")]) { $1 }
   }
 
@@ -70,7 +72,8 @@ import RunbookSystem
     do {
       let request = try launcher.request(
         for: identity(visit), inputs: InputFields.read(visit.form, plan),
-        secrets: SecretFields.read(visit.form), limit: visit.form["limit"], steps: StepFields.read(visit.form),
+        secrets: SecretFields.read(visit.form), limit: visit.form["limit"],
+        steps: StepFields.read(visit.form),
         overriding: Safeguard.overridable(by: "run").filter { visit.form[$0.field] == "yes" },
         by: visit.guest)
       guard visit.form["do"] == "run" else {

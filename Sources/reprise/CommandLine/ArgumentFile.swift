@@ -10,7 +10,9 @@ enum ArgumentFile {
   static func read(_ argument: String) throws(CommandError) -> SourceFile? {
     guard argument.hasPrefix("@") else { return nil }
     // The argument may be a guest's, and errors quote what was read.
-    if Person.isServed { throw .usage("the service does not read `\(argument)`", help: "list the hosts themselves") }
+    if Person.isServed {
+      throw .usage("the service does not read `\(argument)`", help: "list the hosts themselves")
+    }
     let path = String(argument.dropFirst())
     if let bytes = known.withLock({ $0[path] }) { return SourceFile(name: path, bytes: bytes) }
     let file = try TextFile.read(path).normalized

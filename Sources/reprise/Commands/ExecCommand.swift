@@ -23,13 +23,19 @@ struct ExecCommand: Command {
       """)
   static let isOutputOnly: Bool = false
 
-  @Argument(help: ArgumentHelp("Hosts, groups or a pattern, as for --limit.", valueName: "hosts")) var pattern: String
+  @Argument(help: ArgumentHelp("Hosts, groups or a pattern, as for --limit.", valueName: "hosts"))
+  var pattern: String
   @Argument(help: "The command. Put -- before it if it has options.") var command: [String]
-  @Option(help: ArgumentHelp("This many hosts at a time, such as 2 or 25%. A failure stops the rest.", valueName: "count"))
+  @Option(
+    help: ArgumentHelp(
+      "This many hosts at a time, such as 2 or 25%. A failure stops the rest.", valueName: "count"))
   var by: String?
-  @Option(name: .customLong("as"), help: ArgumentHelp("Run it as this user, through sudo.", valueName: "user"))
+  @Option(
+    name: .customLong("as"),
+    help: ArgumentHelp("Run it as this user, through sudo.", valueName: "user"))
   var user: String?
-  @Option(help: ArgumentHelp("End it after this time, such as 30s.", valueName: "duration")) var timeout: String?
+  @Option(help: ArgumentHelp("End it after this time, such as 30s.", valueName: "duration"))
+  var timeout: String?
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json: Bool = false
   @OptionGroup var given: InputOptions
   @OptionGroup var hosts: HostOptions
@@ -45,9 +51,11 @@ struct ExecCommand: Command {
     if let timeout, timeout.wholeMatch(of: /[1-9][0-9]{0,6}(ms|s|m|h)/) == nil {
       throw ValidationError("--timeout takes a number with a unit: 500ms, 30s, 5m or 2h")
     }
-    if let user, user.wholeMatch(of: /[\w#][\w.@$\\-]*/) == nil { throw ValidationError("--as takes the name of a user") }
+    if let user, user.wholeMatch(of: /[\w#][\w.@$\\-]*/) == nil {
+      throw ValidationError("--as takes the name of a user")
+    }
     // In `exec web tar --verbose x`, the option would silently be ours.
-    if command.count > 1, !CommandLine.arguments.filter({ $0 != "--" }).contains(command.filter { $0 != "--" }) {
+    if command.count > 1, !CommandLine.arguments.contains(command) {
       throw ValidationError("put the options of reprise first, then -- and the command")
     }
   }
@@ -55,18 +63,26 @@ struct ExecCommand: Command {
   @MainActor func execute() async throws -> ExitStatus {
     let words = try LimitOption.words(of: [pattern])
     let asked = AdHocCommand(
-      hosts: words.joined(separator: ","), code: command.count == 1 ? command[0] : command.map(ShellQuoting.word).joined(separator: " "),
+      hosts: words.joined(separator: ","),
+      code: command.count == 1 ? command[0] : command.map(ShellQuoting.word).joined(separator: " "),
       batchSize: by, user: user, timeout: timeout)
     // The built-in site has another cluster's hosts.
-    let directory = RunbookDirectory(path: place.directory == BuiltInRunbooks.directory ? (TextFile.exists("runbooks") ? "runbooks" : ".") : place.directory)
-    let runbook = try CommandRunbook(asked, on: words, in: directory, inventory: given.inventory, inputs: given.values())
+    let directory = RunbookDirectory(
+      path: place.directory == BuiltInRunbooks.directory
+        ? (TextFile.exists("runbooks") ? "runbooks" : ".") : place.directory)
+    let runbook = try CommandRunbook(
+      asked, on: words, in: directory, inventory: given.inventory, inputs: given.values())
     if !runbook.warnings.isEmpty {
-      Output.error.write(DiagnosticRenderer.render(runbook.warnings, color: common.errorStyle.isColored) + "\n")
+      Output.error.write(
+        DiagnosticRenderer.render(runbook.warnings, color: common.errorStyle.isColored) + "\n")
     }
-    let manner = WatchedRun.Manner(common: common, hosts: hosts, driving: driving, confirmsAll: false, isJSON: json)
+    let manner = WatchedRun.Manner(
+      common: common, hosts: hosts, driving: driving, confirmsAll: false, isJSON: json)
     let session = try await RunSession.begin(
-      common.location.openStore(forNewRun: true), plan: runbook.loaded.plan, sources: runbook.loaded.texts, binding: runbook.binding,
-      inventory: given.inventory, connection: hosts.kept, listedName: AdHocCommand.listedName, options: manner.driveOptions)
+      common.location.openStore(forNewRun: true), plan: runbook.loaded.plan,
+      sources: runbook.loaded.texts, binding: runbook.binding,
+      inventory: given.inventory, connection: hosts.kept, listedName: AdHocCommand.listedName,
+      options: manner.driveOptions)
     return try await WatchedRun(session: session, expected: [:]).drive(manner)
   }
 }

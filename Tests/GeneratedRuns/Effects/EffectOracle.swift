@@ -42,6 +42,11 @@ struct EffectOracle {
     wrongUndos
       + runbook.steps.flatMap { step in
         let all = sites(of: step)
+        if runbook.omitted.contains(step.id) {
+          return all.filter(world.changed.union(world.tidied).contains).map {
+            "\($0) ran although it was left out"
+          }
+        }
         let (replaced, wanted) = (all.filter(isReplaced), all.filter { !isReplaced($0) })
         // After a rollback that has stopped at a point of no return, the first alternative gets another turn.
         return remains(at: step.has(.atEnd) ? all : runbook.has(.noReturn) ? [] : replaced)

@@ -61,13 +61,19 @@ extension EffectRunbook {
     guard let binding = bound.binding else {
       throw TestFailure(DiagnosticRenderer.render(bound.diagnostics))
     }
-    return RunState(plan: plan, binding: limit.map { binding.limited(to: [$0]) } ?? binding)
+    let only = try (pattern ?? limit).map {
+      try RunState(plan: plan, binding: binding).hosts(named: [$0])
+    }
+    return RunState(
+      plan: plan, binding: try (only.map(binding.limited) ?? binding).selecting(selection, of: plan)
+    )
   }
 
   /// The runbook and its parts, for a person.
   var text: String {
-    ([body(.init())] + steps.filter { $0.has(.inPart) }.map { $0.part(.init()) }).joined(
-      separator: "\n")
+    (selection.arguments + [body(.init())]
+      + steps.filter { $0.has(.inPart) }.map { $0.part(.init()) }).joined(
+        separator: "\n")
   }
 
   private func body(_ setting: EffectSetting) -> String {

@@ -32,6 +32,11 @@ package struct EffectRunbook: Sendable {
   var tag = "x"
   /// `--limit`
   var limit: String?
+  /// How that host is written.
+  var pattern: String?
+  /// The ids of the steps that the operator leaves out, and the options that do so.
+  var omitted: Set<Int> = []
+  var selection = StepSelection()
   /// Statements before all blocks.
   var prelude: String?
 

@@ -26,7 +26,9 @@ package struct EffectTrial {
   /// Runs on one thread, so that the same seed does the same again.
   package static func run(seed: UInt64) async throws -> Report {
     try await OneThread.run {
-      let runbook = EffectRunbook(seed: seed)
+      var runbook = EffectRunbook(seed: seed)
+      var choices = Choices(scrambling: seed &* 7)
+      if seed % 5 == 4 { try runbook.drawSelection(&choices) }
       return try await run(runbook, seed: seed, at: ModelledVenue(runbook, seed: seed))
     }
   }
@@ -49,7 +51,8 @@ package struct EffectTrial {
 
   private mutating func work() async throws {
     if choices.chance(1, in: 5) { try lose() }
-    let start = EffectCommand(verb: .run, runbook: runbook, agrees: choices.chance(1, in: 2))
+    var start = EffectCommand(verb: .run, runbook: runbook, agrees: choices.chance(1, in: 2))
+    if !runbook.selection.isEmpty { start.options.overrides = [.skippedGuard] }
     try await perform(start, killed: lost == nil)
     if let lost, state?.owner.stopReason == .hostUnreachable([.host(lost)]), !needs(lost) {
       report.findings.append("the run has stopped for a host that it does not need")

@@ -61,6 +61,10 @@ struct GuardOracle {
       case .vetted(let tag):
         vettedTags.insert(tag)
         return []
+      case .action(let site)
+      where runbook.omitted.contains(site.step)
+        || EffectRunbook.hosts.contains(site.host) && runbook.limit ?? site.host != site.host:
+        return ["\(site) ran although it was left out"]
       case .action(let site) where !vettedTags.contains(runbook.tag):
         return ["\(site) ran although nothing has vetted \(runbook.tag)"]
       case .action(let site):
@@ -72,6 +76,7 @@ struct GuardOracle {
   }
 
   private func isPassed(_ step: EffectRunbook.Step, for action: Site) -> Bool {
+    if runbook.omitted.contains(step.id) { return overrides.contains(.skippedGuard) }
     let isFinal = runbook.step(action.step)?.has(.noReturn) == true
     let hosts = step.has(.local) ? ["local"] : step.has(.onOneHost) ? ["db2"] : EffectRunbook.hosts
     let inside = hosts.filter { $0 == "local" || runbook.limit ?? $0 == $0 }

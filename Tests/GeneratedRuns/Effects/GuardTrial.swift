@@ -51,10 +51,13 @@ package struct GuardTrial {
       runbook.blocks.append([EffectRunbook.Step(id: 7, forms: [.noReturn])])
     }
     if choices.chance(1, in: 3) { runbook.limit = choices.pick("db1", "db1", "db2") }
+    var narrowing = Choices(scrambling: seed &* 7)
+    runbook.drawPattern(&narrowing)
+    if seed % 5 == 4 { try runbook.drawSelection(&narrowing) }
     venue = try ModelledVenue(runbook, seed: seed)
     oracle = GuardOracle(runbook, guards: guards)
     (self.runbook, self.choices, self.cheat) = (runbook, choices, cheat)
-    report.story = [runbook.text, runbook.limit.map { "--limit " + $0 } ?? ""]
+    report.story = [runbook.text, runbook.pattern.map { "--limit " + $0 } ?? ""]
   }
 
   private mutating func work() async throws {

@@ -66,8 +66,11 @@ struct AnsibleGroups: Sendable {
   /// Those to which the groups give different values. Any file in group_vars/ wins over the inventory's own
   /// sections, and an export does not say where a value came from.
   func contestedVariables(of names: [String]) -> [String] {
-    let all = names.flatMap { groups[$0]?.variables ?? [:] }.filter { $0.key != "ansible_group_priority" }
-    return Dictionary(grouping: all, by: \.key).filter { Set($1.map(\.value)).count > 1 }.keys.sorted()
+    let all = names.flatMap { groups[$0]?.variables ?? [:] }.filter {
+      $0.key != "ansible_group_priority"
+    }
+    return Dictionary(grouping: all, by: \.key).filter { Set($1.map(\.value)).count > 1 }.keys
+      .sorted()
   }
 
   private var roots: [String] { names.filter { groups[$0]?.parents.isEmpty ?? false } }

@@ -53,7 +53,9 @@ enum AnsibleInventory {
       }
       let merged = inherited.merging(hostVariables[name]?.members ?? [:]) { $1 }
       if contested == nil, groups.isExport {
-        contested = groups.contestedVariables(of: membership).first { hostVariables[name]?[$0] == nil }.map { (name, $0) }
+        contested = groups.contestedVariables(of: membership).first {
+          hostVariables[name]?[$0] == nil
+        }.map { (name, $0) }
       }
       let variables = AnsibleVariables(merged, of: name)
       let row = row(name, variables, membership, declaration, &rules)
@@ -90,8 +92,10 @@ enum AnsibleInventory {
     if let (host, variable) = contested {
       diagnostics.append(
         Diagnostic(
-          .unusableVariable, "`\(variable)` of host `\(host)` may not have the value that Ansible gives it", at: place,
-          help: "several groups set it, and `--export` drops the precedence of group_vars/; use `ansible-inventory --list` without it",
+          .unusableVariable,
+          "`\(variable)` of host `\(host)` may not have the value that Ansible gives it", at: place,
+          help:
+            "several groups set it, and `--export` drops the precedence of group_vars/; use `ansible-inventory --list` without it",
           severity: .warning))
     }
     return (inventory, diagnostics)

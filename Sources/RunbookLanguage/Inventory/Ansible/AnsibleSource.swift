@@ -49,8 +49,10 @@ package enum AnsibleSource {
   /// Ansible reads a file as YAML only if its extension is in a list, which has them in lower case.
   package static func settings(toRead paths: [String]) -> [String] {
     let usual: [String] = [".yaml", ".yml", ".json"]
-    let others = Set(paths.map(fileExtension)).filter { usual.contains($0.lowercased()) }.subtracting(usual)
-    return others.isEmpty ? [] : ["ANSIBLE_INVENTORY_PLUGIN_EXTS=" + (usual + others.sorted()).joined(separator: ",")]
+    let others = Set(paths.map(fileExtension)).filter { usual.contains($0.lowercased()) }
+      .subtracting(usual)
+    return others.isEmpty
+      ? [] : ["ANSIBLE_INVENTORY_PLUGIN_EXTS=" + (usual + others.sorted()).joined(separator: ",")]
   }
 
   private static func fileExtension(of path: String) -> String {
@@ -81,8 +83,10 @@ package enum AnsibleSource {
     -> Diagnostic
   {
     guard let script = ScriptFailure(ansibleErrors: errors) else {
-      let isUsual = ["", ".ini", ".yml", ".yaml", ".toml", ".json"].contains(fileExtension(of: file.name))
-      let hint = isUsual ? "" : "Ansible tells formats by a lower-case extension, such as .yml or .toml; "
+      let isUsual = ["", ".ini", ".yml", ".yaml", ".toml", ".json"].contains(
+        fileExtension(of: file.name))
+      let hint =
+        isUsual ? "" : "Ansible tells formats by a lower-case extension, such as .yml or .toml; "
       return unread(file, reason, help: hint + "to see why, run `\(command(file))`")
     }
     return unread(
@@ -92,7 +96,9 @@ package enum AnsibleSource {
   }
 
   private static func command(_ file: SourceFile) -> String {
-    let settings: String = ([strictness] + (isScript(file) ? [scriptsOnly] : Self.settings(toRead: [file.name]))).joined(separator: " ")
+    let settings: String =
+      ([strictness] + (isScript(file) ? [scriptsOnly] : Self.settings(toRead: [file.name]))).joined(
+        separator: " ")
     return "\(settings) ansible-inventory -i \(ShellQuoting.word(file.name)) --list"
   }
 

@@ -29,9 +29,13 @@ package struct HostCatalog: Sendable {
   package init(_ inventory: Inventory) {
     self.init(inventory.rows.map(\.host))
     guard let ansible = inventory.ansibleGroups else { return }
-    let names = Dictionary(inventory.rows.map { ($0.ansibleName, $0.host.name) }) { first, _ in first }
+    let names = Dictionary(inventory.rows.map { ($0.ansibleName, $0.host.name) }) { first, _ in
+      first
+    }
     groupNames = ansible.names
-    for group in groupNames where group != "all" { groups[group] = ansible.hosts(of: group).compactMap { names[$0] } }
+    for group in groupNames where group != "all" {
+      groups[group] = ansible.hosts(of: group).compactMap { names[$0] }
+    }
   }
 
   /// The names to suggest for one that matches nothing.
@@ -50,7 +54,9 @@ package struct HostCatalog: Sendable {
   /// `a*` does not match the group `all`.
   func members(where matches: (String) -> Bool) -> [String] {
     var seen: Set<String> = []
-    let grouped = groupNames.filter { $0 != "all" && $0 != "ungrouped" && matches($0) }.flatMap { groups[$0] ?? [] }
+    let grouped = groupNames.filter { $0 != "all" && $0 != "ungrouped" && matches($0) }.flatMap {
+      groups[$0] ?? []
+    }
     return (grouped + hosts.filter(matches)).filter { seen.insert($0).inserted }
   }
 }

@@ -26,12 +26,15 @@ package struct HostPattern {
     self.catalog = catalog
     terms = words.map(SavedText.trimmed).flatMap { word in
       // An address may have colons of its own.
-      catalog.has(Term(word).text) ? [word] : word.splitOutsideBrackets { $0 == ":" || $0.isWhitespace }
+      catalog.has(Term(word).text)
+        ? [word] : word.splitOutsideBrackets { $0 == ":" || $0.isWhitespace }
     }.map(Term.init)
   }
 
   /// Looks up the names that the catalog lacks.
-  package mutating func addGroups<Failure>(_ members: (String) throws(Failure) -> [String]?) throws(Failure) {
+  package mutating func addGroups<Failure>(_ members: (String) throws(Failure) -> [String]?)
+    throws(Failure)
+  {
     for name in terms.map({ Self.split($0.text).name }) where !catalog.has(name) {
       catalog.declared[name] = try members(name)
     }
@@ -49,7 +52,9 @@ package struct HostPattern {
       case "&": eligible.formIntersection(matched)
       case "!": eligible.subtract(matched)
       default:
-        if matched == [term.text], !catalog.eligible.contains(term.text) { throw .noMatch(term.text) }
+        if matched == [term.text], !catalog.eligible.contains(term.text) {
+          throw .noMatch(term.text)
+        }
         chosen += matched
       }
     }
@@ -62,7 +67,9 @@ package struct HostPattern {
     if let exact = catalog.members(of: text) { return exact }
     let (name, positions) = Self.split(text)
     var all = catalog.members(of: name) ?? []
-    if !catalog.has(name), let matcher = try NameMatcher(name) { all = catalog.members(where: matcher.matches) }
+    if !catalog.has(name), let matcher = try NameMatcher(name) {
+      all = catalog.members(where: matcher.matches)
+    }
     if let (first, last) = positions {
       let start = first < 0 ? all.count + first : first
       let end = first < 0 ? start : min(last, all.count - 1)
@@ -74,11 +81,14 @@ package struct HostPattern {
 
   /// `web[0]`, `web[-1]`, `web[0:2]` and `web[1:]` count from 0, and include both ends.
   private static func split(_ text: String) -> (name: String, positions: (Int, Int)?) {
-    guard text.first != "~", text.last == "]", let open = text.lastIndex(of: "["), open != text.startIndex else { return (text, nil) }
+    guard text.first != "~", text.last == "]", let open = text.lastIndex(of: "["),
+      open != text.startIndex
+    else { return (text, nil) }
     let (name, inner) = (String(text[..<open]), text[open...].dropFirst().dropLast())
     if let position = Int32(inner) { return (name, (Int(position), Int(position))) }
     let ends = inner.split(omittingEmptySubsequences: false) { $0 == ":" || $0 == "-" }
-    guard ends.count == 2, let first = ends[0].isEmpty ? 0 : UInt32(ends[0]), let last = ends[1].isEmpty ? UInt32.max : UInt32(ends[1])
+    guard ends.count == 2, let first = ends[0].isEmpty ? 0 : UInt32(ends[0]),
+      let last = ends[1].isEmpty ? UInt32.max : UInt32(ends[1])
     else { return (text, nil) }
     return (name, (Int(first), Int(last)))
   }

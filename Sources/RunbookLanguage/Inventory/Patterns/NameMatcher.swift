@@ -7,7 +7,8 @@ struct NameMatcher {
   init?(_ text: String) throws(HostPattern.Problem) {
     guard text.first == "~" || text.contains(where: "*?[".contains) else { return nil }
     do {
-      for source in text.first == "~" ? Self.fromRegex(text.dropFirst()) : [Self.fromWildcard(text)] {
+      for source in text.first == "~" ? Self.fromRegex(text.dropFirst()) : [Self.fromWildcard(text)]
+      {
         alternatives.append(try InputPattern(source))
       }
     } catch {
@@ -21,7 +22,9 @@ struct NameMatcher {
     var isInBrackets = false
     return text.replacing("[!", with: "[^").map { character -> String in
       defer { if character == "[" || character == "]" { isInBrackets = character == "[" } }
-      if isInBrackets || character == "[" || character.isLetter || character.isNumber { return String(character) }
+      if isInBrackets || character == "[" || character.isLetter || character.isNumber {
+        return String(character)
+      }
       return character == "*" ? ".*" : character == "?" ? "." : "\\\(character)"
     }.joined()
   }

@@ -1,0 +1,183 @@
+"""Containers and pods as hosts, judged by the files in them."""
+
+import hashlib
+import os
+import random
+import re
+import shlex
+import signal
+import subprocess
+import uuid
+
+import engines
+import pytest
+from peers import Host
+from served import REPRISE, ROOT, ServedTest, eventually
+
+SLOW = "echo started >>/srv/log; echo before; until test -e /srv/go; do sleep 0.1; done; echo after"
+
+
+class Inventoried(ServedTest):
+    def inventory(self, **columns):
+        columns = {"name": "box", **columns}
+        (self.place.runbooks / "h.tsv").write_text(
+            "\t".join(columns) + "\n" + "\t".join(columns.values()) + "\n"
+        )
+        (self.place.runbooks / "site.runbook").write_text(
+            'inventory "h.tsv" hosts boxes is "box"\n'
+        )
+
+
+class AnyEngine:
+    @classmethod
+    def setUpClass(cls):
+        cls.engine = cls.enterClassContext(getattr(engines, cls.__name__.lower())())
+
+    def start(self, without=(), **columns):
+        self.name = "c" + uuid.uuid4().hex[:8]
+        self.engine.start(self.name, without)
+        self.place.environment.update(self.engine.environment)
+        self.inventory(
+            address=self.name,
+            ansible_connection=self.plugin,
+            ansible_kubectl_namespace="shop",
+            **columns,
+        )
+
+    def sh(self, code):
+        return self.engine.sh(self.name, code)
+
+    def log(self):
+        return self.sh("cat /srv/log 2>/dev/null || :")
+
+    def test_an_action_outlives_the_engine_and_its_session(self):
+        self.start()
+        engine = self.place.spawn(REPRISE, "exec", "box", SLOW)
+        eventually(self.log)
+        sessions = subprocess.check_output(["pgrep", f"-P{engine.pid}"]).split()
+        for pid in (engine.pid, *map(int, sessions)):
+            os.kill(pid, signal.SIGKILL)
+        engine.wait()
+        resumed = self.place.spawn(REPRISE, "resume", stdout=subprocess.PIPE, text=True)
+        eventually(
+            lambda: self.place.reprise("history", "--events", "--json").count("hostGreeted") > 1
+        )
+        self.sh("touch /srv/go")
+        self.assertEqual(resumed.wait(90), 0)
+        self.assertIn("   before\n   after\n", resumed.stdout.read())
+        self.assertEqual(self.log(), "started\n")
+
+    def test_behind_ssh(self):
+        machine = Host(self.place, "machine", "PATH=" + self.engine.environment["PATH"])
+        self.start(reprise_via=f"127.0.0.1:{machine.port}")
+        self.place.environment["PATH"] = "/usr/bin:/bin"
+        self.place.kill_when(self.log, "exec", "box", "--identity=key", "--known-hosts=known", SLOW)
+        self.sh("touch /srv/go")
+        self.assertIn("   before\n   after\n", self.place.reprise("resume"))
+        self.assertEqual(self.log(), "started\n")
+
+    def test_a_replaced_container_is_a_doubt(self):
+        self.start()
+        self.place.kill_when(self.log, "exec", "box", SLOW)
+        self.engine.remove(self.name)
+        self.engine.start(self.name)
+        self.sh("touch /srv/go")
+        self.assertIn("in doubt", self.place.reprise("resume", status=75))
+        self.assertEqual(self.log(), "")
+        self.place.reprise("resume", "--rerun=command")
+        self.assertEqual(self.log(), "started\n")
+
+    def test_files_arrive_whole_and_are_rolled_back(self):
+        self.start()
+        self.sh("echo old >/srv/conf; chmod 644 /srv/conf")
+        # Ctrl-P Ctrl-Q detaches from a terminal.
+        data = b"\x10\x11" + random.Random(1).randbytes(2 << 20)
+        (self.place.runbooks / "data").write_bytes(data)
+        self.place.write(
+            "r",
+            'step a on boxes { upload "data" to "/srv/data" } step b on boxes { write "/srv/conf" { line "new" } }',
+        )
+        self.assertIn("+new", self.place.reprise("plan", "r"))
+        self.place.reprise("run", "r")
+        self.assertEqual(
+            self.sh("cat /srv/conf; sha256sum </srv/data").split(),
+            ["old", "new", hashlib.sha256(data).hexdigest(), "-"],
+        )
+        self.place.reprise("rollback", "r", "--yes")
+        self.assertEqual(self.sh("ls /srv; cat /srv/conf"), "conf\nold\n")
+
+    def test_a_missing_tool_is_named(self):
+        for without, words in (
+            (("head", "setsid"), "lacks head, setsid"),
+            (("sh",), "lacks /bin/sh"),
+        ):
+            self.start(without)
+            self.assertIn(words, self.place.reprise("exec", "box", "--by=1", "id", status=69))
+
+
+class Docker(AnyEngine, Inventoried):
+    plugin = "community.docker.docker"
+
+    def test_a_user_without_a_home(self):
+        self.start(user="nobody")
+        self.assertIn("   nobody\n", self.place.reprise("exec", "box", "id -un"))
+
+    def test_a_restart_is_a_doubt(self):
+        self.start()
+        engine = self.place.spawn(REPRISE, "exec", "box", SLOW)
+        eventually(self.log)
+        self.engine.client("restart", self.name)
+        self.assertEqual((engine.wait(90), self.log()), (75, "started\n"))
+
+    def test_the_guide(self):
+        page = (ROOT / "docs/guide/containers.md").read_text()
+        name, text, command, shown = re.search(
+            r"(?s)`(\S+)`:\n\n```ini\n(.*?)```.*?\$ reprise (.*?)\n…\n(.*?)…", page
+        ).groups()
+        for container in ("cart", "shop-search-1"):
+            self.engine.start(container)
+        self.place.environment.update(self.engine.environment)
+        (self.place.directory / name).write_text(text)
+        self.assertIn(shown, self.place.reprise(*shlex.split(command)))
+
+
+class Podman(AnyEngine, Inventoried):
+    plugin = "containers.podman.podman"
+
+
+@pytest.mark.soak
+class Kubernetes(AnyEngine, Inventoried):
+    plugin = "kubernetes.core.kubectl"
+
+
+class Inventory(Inventoried):
+    def test_a_value_that_could_be_code_an_option_or_another_place_is_refused(self):
+        self.place.write("r", "step s on boxes { check `:` }")
+        for plugin, column, value in (
+            ("docker", "address", "a;id"),
+            ("docker", "user", "$(id)"),
+            ("docker", "ansible_docker_host", "--privileged"),
+            ("docker", "ansible_docker_extra_args", "--context prod"),
+            ("podman", "reprise_via", "-oProxyCommand=id"),
+            ("podman", "reprise_via", "box"),
+            ("kubectl", "ansible_kubectl_namespace", "a --as=admin"),
+            ("kubectl", "ansible_kubectl_server", "other"),
+            ("local", "address", "router"),
+        ):
+            self.inventory(ansible_connection=plugin, **{column: value})
+            self.assertIn("of host `box`", self.place.reprise("hosts", "r", status=65))
+
+    def test_a_local_host_is_this_machine(self):
+        self.inventory(ansible_connection="local")
+        said = self.place.reprise(
+            "exec", "box", "touch", self.place.runbooks / "here", warnings=True
+        )
+        self.assertIn("run on this machine", said)
+        self.assertTrue((self.place.runbooks / "here").exists())
+
+    def test_a_missing_client_is_named(self):
+        self.inventory(ansible_connection="podman")
+        self.place.environment["PATH"] = str(self.place.directory)
+        self.assertIn(
+            "podman is not installed", self.place.reprise("exec", "box", "--by=1", "id", status=69)
+        )
