@@ -45,8 +45,8 @@ class Engine:
     def load(self, archive):
         self.client("load", "--input", archive)
 
-    def start(self, name, without=()):
-        options = ["--detach", "--pull=never", "--network=none", "--stop-signal=KILL"]
+    def start(self, name, without=(), more=()):
+        options = [*more, "--detach", "--pull=never", "--network=none", "--stop-signal=KILL"]
         self.client("run", *options, f"--name={name}", self.image(without))
 
     def remove(self, name):

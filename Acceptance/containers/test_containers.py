@@ -87,6 +87,29 @@ class AnyEngine:
         self.place.reprise("resume", "--rerun=command")
         self.assertEqual(self.log(), "started\n")
 
+    def replace_between_steps(self, **options):
+        """Returns the last lines of a run that must stop for it."""
+        self.place.write(
+            "r",
+            """step a on boxes { run `touch /srv/a` check `test -e /srv/a` lasting rollback `:` }
+            step wait { check `touch waits; test -e go` within 2m every 200ms }
+            step b on boxes { run `echo b >>/srv/log` rollback `:` }""",
+        )
+        engine = self.place.spawn(REPRISE, "run", "r", stdout=subprocess.PIPE, text=True)
+        eventually((self.place.runbooks / "waits").exists)
+        self.engine.remove(self.name)
+        self.engine.start(self.name, **options)
+        (self.place.runbooks / "go").touch()
+        self.assertNotEqual(engine.wait(90), 0)
+        self.assertEqual(self.log(), "")
+        return engine.stdout.read()
+
+    def test_a_replacement_between_steps_stops_the_run(self):
+        self.start()
+        self.assertIn("If the container was replaced", self.replace_between_steps())
+        self.place.reprise("resume", "r", "--override=reinstalled-host,lasting-check")
+        self.assertEqual(self.log(), "b\n")
+
     def test_files_arrive_whole_and_are_rolled_back(self):
         self.start()
         self.sh("echo old >/srv/conf; chmod 644 /srv/conf")
@@ -121,6 +144,12 @@ class Docker(AnyEngine, Inventoried):
     def test_a_user_without_a_home(self):
         self.start(user="nobody")
         self.assertIn("   nobody\n", self.place.reprise("exec", "box", "id -un"))
+
+    def test_with_its_state_on_a_volume_lasting_checks_are_repeated(self):
+        self.start()
+        self.engine.remove(self.name)
+        self.engine.start(self.name, more=["--volume=home:/root"])
+        self.assertIn("lasting-check", self.replace_between_steps(more=["--volume=home:/root"]))
 
     def test_a_restart_is_a_doubt(self):
         self.start()

@@ -50,7 +50,15 @@ class Exec(ServedTest):
         said = self.exec("web", "--reconnect-for=1s", "echo up", status=1)
         self.assertIn("web-2, web-3 (2 hosts)\n   up", said)
 
+    def test_a_misspelt_variable_is_not_empty(self):
+        said = self.exec("web-1", "touch log$host_rol", status=1)
+        self.assertRegex(said, r"ran +touch log")
+        self.assertFalse(self.log.exists())
+        self.assertIn("has no rollback", self.place.reprise("rollback", "exec", status=64))
+
     def test_it_becomes_a_runbook(self):
+        with (self.place.runbooks / "site.runbook").open("a") as site:
+            site.write(f'lock "{self.place.directory.name}" on web\n')
         self.exec("web:!web-2", "--by=1", 'echo "$host" >>log')
         self.place.reprise("new", "again", "--from-run=exec")
         self.place.reprise("run", "again", *LOGIN)
@@ -64,6 +72,8 @@ class Exec(ServedTest):
             ["web", " "],
             ["web", "--by=0", "id"],
             ["web", "ls", "-l"],
+            ["web", "ls", "/", "--verbose"],
+            ["web", "ls", "--json"],
             ["web", "ls", "--", "x"],
             ["web", "ls", "--verbose", "/"],
         ):

@@ -125,6 +125,28 @@ class HostPatterns(ServedTest):
         refusal = place.invite("ada").api("/plans", {"runbook": "r", "limit": f"g,@{log}"}, 409)
         self.assertIn("does not read", refusal["message"])
 
+    def test_a_pattern_does_not_move_to_other_hosts_later(self):
+        place, log = self.place, self.place.directory / "log"
+
+        def inventory(names):
+            (place.runbooks / "h.csv").write_text(
+                "name,reprise_connection\n" + "".join(f"{name},local\n" for name in names)
+            )
+
+        place.write(
+            "r",
+            f'inventory "h.csv" hosts g where name != "" step w {{ check `test -e {log}` }} step s on g {{ run `echo $host >>{log}` rollback `:` }}',
+        )
+        for pattern, later in (("g[0]", "cab"), ("!b", "a")):
+            inventory("ab")
+            place.reprise("run", "r", "--limit", pattern, status=1)
+            place.reprise("resume", "r", "--limit=g[0]", status=64)
+            inventory(later)
+            log.touch()
+            place.reprise("resume", "r", "--adopt", "--yes")
+            self.assertEqual(log.read_text(), "a\n")
+            log.unlink()
+
     def test_the_options_of_ansible_get_a_hint(self):
         said = self.place.reprise("run", "r", "-i", "prod.ini", "-e", "v=1", "--tags=a", status=64)
         self.assertIn("reprise run r --inventory prod.ini --input v=1 --only=a", said)

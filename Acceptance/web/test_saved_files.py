@@ -67,6 +67,18 @@ class SavedFiles(ServedTest):
         self.assertEqual(len(drafts[0]), 2)
         self.assertEqual(drafts[1], drafts[0])
 
+    def test_code_and_windows_paths_keep_their_characters(self):
+        self.place.reprise(
+            "new",
+            "n",
+            "--from",
+            self.save("p.md", "```sh\ncat >/x <<E\n# a\u00a0b\n-\u00a0x\nE\n```\n"),
+        )
+        self.assertEqual((self.place.runbooks / "n.runbook").read_text().count("\u00a0"), 2)
+        self.place.write("r", SHOW)
+        self.place.reprise("run", "r", "--input=@" + str(self.save("in", r'v="C:\new"')))
+        self.assertEqual((self.place.runbooks / "seen").read_text(), r"C:\new|none")
+
     def test_inputs_from_a_file(self):
         self.place.write("r", SHOW)
         for text, encoding in (
@@ -100,6 +112,7 @@ class SavedFiles(ServedTest):
             "v: |\n  a",
             "v: 'a",
             "v: null",
+            "v: a\n  items: b",
             '{"v": null}',
         ):
             self.place.reprise("run", "r", f"--input=@{self.save('in', text)}", status=64)

@@ -96,6 +96,10 @@ class StepSelection(ServedTest):
         for body in (
             'step g { confirm "Go?" }' + act("a"),
             "step g { require `false` }" + act("a"),
+            "step g { require `false` run `:` rollback `:` }" + act("a"),
+            "step g { run `:` rollback at end `:` }" + act("a"),
+            act("a") + 'step g { confirm "Keep it?" by "dba" }',
+            "on failure rollback " + act("a") + "step g { check `false` }",
             f'for i in ["1"] {{ {act("a")} step g {{ check `false` }} }}',
             act("g") + 'step a { run `echo a >>log` point of no return "gone" }',
             act("g") + 'step q { unless not `test -s log` confirm "Go?" by "dba" }' + act("a"),
@@ -124,11 +128,34 @@ class StepSelection(ServedTest):
         (self.place.runbooks / "go").touch()
         self.place.write("work", act("a") + WAIT + act("renamed") + act("c"))
         self.assertIn(
-            "keep these names", self.place.reprise("resume", "work", "--adopt", "--yes", status=64)
+            "keep its name", self.place.reprise("resume", "work", "--adopt", "--yes", status=64)
         )
         self.place.write("work", act("a") + WAIT + act("b") + act("c") + act("d"))
         self.place.reprise("resume", "work", "--adopt", "--yes")
         self.assertEqual(self.log(), "c d")
+
+    def test_a_moved_step_stays_out_and_an_added_one_runs(self):
+        self.start(
+            f"phase p {{ {act('a')} {act('b')} }}" + WAIT + act("c"), "--start-at=wait", status=1
+        )
+        (self.place.runbooks / "go").touch()
+        self.place.write(
+            "work", f"phase p {{ {act('a')} {act('n')} }}" + act("fix") + WAIT + act("b") + act("c")
+        )
+        self.assertRegex(
+            self.place.reprise("resume", "work", "--adopt", "--yes"), "p/n +not selected"
+        )
+        self.assertEqual(self.log(), "fix c")
+
+    def test_each_selected_alternative_needs_its_own_output(self):
+        phases = [
+            f'phase {p} {{ step look {{ output lag = "0" from `echo 9` }} {act("in-" + p)} }}'
+            for p in "xy"
+        ]
+        body = f"first of {{ {' '.join(phases)} }}" + act("a", 'when lag == "9"')
+        self.assertIn("`lag` of `x/look`", self.start(body, "--skip=x/look", status=64))
+        self.start(body, "--skip=x")
+        self.assertEqual(self.log(), "in-y a")
 
     def test_an_apply_and_a_rollback_block_go_with_their_changes(self):
         body = f"""phase p {{ step w {{ write "{self.place.runbooks}/f" {{ content "x" }} }} apply `echo applied >>log` }}
@@ -182,4 +209,7 @@ class StepSelection(ServedTest):
             (place.directory / "state").mkdir(mode=0o700)
             load(place, None, file)
             self.assertIn("a and b not run", place.reprise("resume", "work", "--yes"))
-            self.assertIn("reprise exec here --by 1", place.reprise("rollback", "exec", "--yes"))
+            place.reprise("new", "again", "--from-run=exec")
+            self.assertRegex(
+                (place.runbooks / "again.runbook").read_text(), '(?s)"here".* by 1 .*echo kept'
+            )

@@ -7,16 +7,16 @@ import RunbookReport
 ///
 /// The command is an input, so that no character of it is read as the runbook language.
 package struct CommandRunbook {
+  static let group: String = "exec_hosts"
+
   package let loaded: RunbookDirectory.Loaded
   package let binding: Binding
   package let warnings: [Diagnostic]
 
-  /// - Parameters:
-  ///   - words: the command's host pattern, split at its commas.
-  ///   - inputs: for those of the site.
+  /// - Parameter words: the command's host pattern, split at its commas.
   package init(
     _ command: AdHocCommand, on words: [String], in directory: RunbookDirectory,
-    inventory path: String?, inputs: [String: String]
+    inventory path: String?
   ) throws(CommandError) {
     let sample = try directory.load(generated: Self.text(command, hosts: ["none"]), as: "exec")
     let (inventory, problems) = try RunbookDirectory.inventory(
@@ -28,14 +28,14 @@ package struct CommandRunbook {
         help: "pass --inventory FILE, or declare one in runbooks/site.runbook")
     }
     let hosts = try HostLimit.hosts(
-      words, in: HostCatalog(inventory), site: SiteHosts(directory, inventory, inputs: inputs),
+      words, in: HostCatalog(inventory), site: SiteHosts(directory, inventory, inputs: [:]),
       isLimit: false)
     loaded = try directory.load(generated: Self.text(command, hosts: hosts), as: "exec")
     let (bound, found) = Binder.bind(
       loaded.plan, inventory: inventory,
-      inputs: inputs.merging(["exec_command": command.code]) { $1 }, sources: loaded.sources)
+      inputs: ["exec_command": command.code], sources: loaded.sources)
     guard var bound else { throw .mistakes(found) }
-    bound.groups["exec_hosts"] = hosts
+    bound.groups[Self.group] = hosts
     bound.command = command
     (binding, warnings) = (bound, problems + found)
   }
@@ -48,10 +48,10 @@ package struct CommandRunbook {
     // A variable of an Ansible inventory is kept only if the runbook's text names it.
     let columns = QuotedCode(command.code).variables.filter { $0.hasPrefix("host_") }.withoutRepeats
     let step = """
-      step command on exec_hosts {
+      step command on \(group) {
         run ```
           #!/bin/sh
-          exec /bin/sh -c "$exec_command"
+          exec /bin/sh -uc "$exec_command"
         ```
         no rollback "a command has none"
         \(command.user.map { "as " + $0.literal } ?? "")
@@ -62,8 +62,8 @@ package struct CommandRunbook {
       // \(columns.joined(separator: " "))
       runbook exec \(title.literal) {
       input exec_command: string
-      hosts exec_hosts is \(hosts.map(\.literal).joined(separator: ", "))
-      \(command.batchSize.map { "rolling exec_hosts by \($0) {\n\(step)\n}" } ?? "on failure continue\n" + step)
+      hosts \(group) is \(hosts.map(\.literal).joined(separator: ", "))
+      \(command.batchSize.map { "rolling \(group) by \($0) {\n\(step)\n}" } ?? "on failure continue\n" + step)
       }
 
       """

@@ -21,13 +21,17 @@ extension DraftedRunbook {
         name: names.step(words.name), kind: words.isReadOnly ? .looks : .changes, command: code,
         user: command.user, isTest: true)
     ]
+    if code.has(anyOf: ";|\n") {
+      steps[0].notes = ["Unlike `exec`, a step stops at the first command that fails."]
+    }
   }
 
   /// A group stays a group, so that the runbook follows the inventory. Any other pattern becomes its hosts.
   private static func hosts(of command: AdHocCommand, _ run: RunState, _ known: KnownHosts)
     -> KnownHosts.Selection
   {
-    let isListed = run.binding.hosts.allSatisfy {
+    let hosts = (run.binding.groups[CommandRunbook.group] ?? []).compactMap(run.host)
+    let isListed = hosts.allSatisfy {
       $0.columns["groups"]?.words.contains(command.hosts) == true
     }
     if known.groups.contains(command.hosts), !isListed { return ([], command.hosts) }
@@ -36,7 +40,7 @@ extension DraftedRunbook {
       ? "where \(run.plan.inventory?.nameColumn ?? "name") != \"\""
       : isListed
         ? "where \(command.hosts.literal) in groups"
-        : "is " + run.binding.hosts.map(\.name.literal).joined(separator: ", ")
+        : "is " + hosts.map(\.name.literal).joined(separator: ", ")
     return (["hosts chosen " + selection], "chosen")
   }
 

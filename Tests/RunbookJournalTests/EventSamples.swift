@@ -85,7 +85,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 68
+  static let caseCount = 69
 
   private static let runs: [Event] =
     [

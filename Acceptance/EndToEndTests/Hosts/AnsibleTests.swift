@@ -72,9 +72,9 @@ import Testing
     _ = try await place.shell("ansible-inventory -i runbooks/hosts --list --export > hosts.json")
     let merged = try groups(await place.reprise("hosts", "r", "--json"))
     #expect(merged.map(\.count) == [2, 2, 1, 1])
-    #expect(
-      try groups(await place.reprise("hosts", "r", "--json", "--inventory", "hosts.json")) == merged
-    )
+    let exported = try await place.reprise("hosts", "r", "--json", "--inventory", "hosts.json")
+    #expect(try await place.reprise("hosts", "r", "--json").text == exported.text)
+    #expect(exported.errorText.contains("`--export` drops the precedence"))
   }
 
   @Test func rollingKeepsTheOrderAndStoresNoPassword() async throws {

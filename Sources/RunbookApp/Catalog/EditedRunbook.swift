@@ -39,7 +39,7 @@ package struct EditedRunbook: Sendable {
     inputs.merge(shared) { $1 }
     var (binding, warnings) = try RunbookDirectory.bind(
       loaded, inventory: inventory ?? state.description?.inventory, inputs: inputs,
-      limit: state.description?.limit ?? [], runsAnsible: runsAnsible)
+      limit: state.description?.limit ?? [], after: state.binding, runsAnsible: runsAnsible)
     binding.environmentInputs = shared.keys.sorted().unlessEmpty
     return EditedRunbook(
       plan: loaded.plan,

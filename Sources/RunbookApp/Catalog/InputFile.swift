@@ -33,6 +33,7 @@ package struct InputFile {
       .filter {
         !$0.text.isEmpty && !$0.text.hasPrefix("#") && $0.text != "---" && $0.text != "..."
       }[...]
+    var indentations: Set<Int> = []
     while let (number, line) = rest.popFirst() {
       guard let match = line.prefixMatch(of: /(?:export +)?(\w+)[ \t]*(=|:(?:[ \t]|$))/) else {
         throw problem("line \(number) sets no input")
@@ -41,6 +42,8 @@ package struct InputFile {
         String(match.1), SavedText.trimmed(String(line[match.range.upperBound...]))
       )
       let isYAML = match.2 != "="
+      if isYAML { indentations.insert(lines[number - 1].prefix(while: \.isWhitespace).count) }
+      if indentations.count > 1 { throw problem("line \(number) is nested") }
       guard isYAML, written.isEmpty || written.hasPrefix("#") else {
         try set(name, to: Self.value(written, isYAML: isYAML))
         continue
@@ -71,6 +74,9 @@ package struct InputFile {
 
   private static func scalar(_ written: String, isYAML: Bool) -> String? {
     if let quoted = written.wholeMatch(of: /("(?:[^"\\]|\\.)*+")(?:\s+#.*)?/)?.1 {
+      guard isYAML else {
+        return String(quoted.dropFirst().dropLast().replacing(/\\([\\"$`])/) { $0.1 })
+      }
       return (try? JSONReader.parse(Array(quoted.utf8)))?.text
     }
     if let quoted = written.wholeMatch(of: /'((?:[^']|'')*+)'(?:\s+#.*)?/)?.1 {

@@ -170,7 +170,7 @@ package struct RunbookDirectory {
   ///   and refuse inputs that are reserved or restricted.
   package static func bind(
     _ loaded: Loaded, inventory override: String?, inputs: [String: String],
-    limit: [String] = [], onlyAllowed: Bool = false, runsAnsible: Bool = true
+    limit: [String] = [], after earlier: Binding? = nil, onlyAllowed: Bool = false, runsAnsible: Bool = true
   ) throws(CommandError) -> (binding: Binding, warnings: [Diagnostic]) {
     let (inventory, mistakes) = try inventory(
       of: loaded.plan, sources: loaded.sources, override: override,
@@ -196,6 +196,6 @@ package struct RunbookDirectory {
     let (binding, diagnostics) = Binder.bind(
       loaded.plan, inventory: inventory, inputs: inputs, sources: loaded.sources)
     guard let binding else { throw .mistakes(diagnostics) }
-    return (try binding.limited(to: limit, loaded.plan, inventory), loaded.diagnostics + mistakes + diagnostics)
+    return (try binding.limited(to: limit, loaded.plan, inventory, after: earlier), loaded.diagnostics + mistakes + diagnostics)
   }
 }

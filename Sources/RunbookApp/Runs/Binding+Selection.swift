@@ -9,9 +9,6 @@ extension Binding {
   {
     if selection.isEmpty { return self }
     let binding: Binding
-    let kept = earlier.map { _ in
-      "the run was started with `\(selection.arguments.joined(separator: " "))`: keep these names, or start a new run"
-    }
     do throws(SelectionProblem) {
       binding = try selecting(selection, of: plan, after: earlier)
     } catch {
@@ -19,28 +16,40 @@ extension Binding {
       case .unknown(let name, let paths):
         throw .usage(
           "\(plan.name) has no step or phase `\(name)`",
-          help: kept ?? Suggestion.help(for: name, among: paths + paths.map(Path.name)) ?? "it has "
+          help: Suggestion.help(for: name, among: paths + paths.map(Path.name)) ?? "it has "
             + Words.list(paths, most: 12))
       case .ambiguous(let name, let paths):
         throw .usage(
           "several steps or phases are called `\(name)`",
-          help: kept ?? "specify one: " + Words.list(paths, most: 8))
+          help: "specify one: " + Words.list(paths, most: 8))
       case .dependent(let name):
         throw .usage(
           "`\(name)` runs only with the changes that it applies or undoes",
-          help: kept ?? "select or skip those steps instead")
+          help: "select or skip those steps instead")
+      case .replaced(let step):
+        throw .usage(
+          "the run leaves out `\(step)`, and an added step may be its new version",
+          help: "keep its name, or start a new run")
       case .nothingLeft:
         throw .usage(
-          "this selection leaves no step to run", help: kept ?? "`reprise graph` shows the steps")
+          "this selection leaves no step to run", help: "`reprise graph` shows the steps")
       }
     }
-    guard let (step, output) = RunState(plan: plan, binding: binding).firstReaderOfOmitted else {
+    let state = RunState(plan: plan, binding: binding)
+    if Narrowing(state).skippedSteps.count + (binding.omitted?.count ?? 0)
+      == state.index.steps.count
+    {
+      throw .usage(
+        "--limit leaves no host for the selected steps", help: "`reprise hosts` shows the groups")
+    }
+    guard let (step, output) = state.firstReaderOfOmitted else {
       return binding
     }
-    let writer = output.writers.last ?? ""
+    let writer = state.omittedWriter(of: output) ?? ""
     throw .usage(
       "`\(step)` needs the output `\(output.name)` of `\(writer)`, which is not selected",
       help: earlier == nil
-        ? "select `\(writer)` too, or skip `\(step)`" : "start a new run that includes `\(writer)`")
+        ? "select `\(writer)` too, or skip what needs it"
+        : "start a new run that includes `\(writer)`")
   }
 }

@@ -64,13 +64,21 @@ import RunbookSystem
       let body = result.streams.filter { !$0.head.isEmpty }.flatMap {
         $0.head.dropLast($0.head.last == 0x0A ? 1 : 0).split(
           separator: 0x0A, omittingEmptySubsequences: false)
-      }.map { Line("   " + Printable.line($0)) }
+      }.map { Line("   " + Self.withTabStops($0)) }
       guard result.streams.contains(where: { $0.isCut || !$0.digest.isEmpty }) else {
         return [heading] + (body.isEmpty ? [Line("   (no output)", .quiet)] : body)
       }
       return [heading] + body
         + Line("   … incomplete:  ", .quiet).ending(with: commands.logs(run, "command@" + names[0]))
     }
+  }
+
+  private static func withTabStops(_ bytes: ArraySlice<UInt8>) -> String {
+    let cells = bytes.split(separator: 0x09, omittingEmptySubsequences: false).map {
+      Printable.line($0)
+    }
+    return cells.dropLast().map { $0 + String(repeating: " ", count: 8 - Printable.width($0) % 8) }
+      .joined() + (cells.last ?? "")
   }
 
   private func read(_ key: AttemptKey, _ stream: OutputStream, _ store: any RunStore)

@@ -9,8 +9,9 @@ package enum HostLimit {
     String
   >? {
     if words.isEmpty { return nil }
-    let catalog = HostCatalog(state.binding.hosts + (state.binding.outside ?? [])).restricted(
+    var catalog = HostCatalog(state.binding.hosts + (state.binding.outside ?? [])).restricted(
       to: state)
+    catalog.hasPositions = false
     return Set(try hosts(words, in: catalog, site: nil))
   }
 
@@ -38,7 +39,7 @@ package enum HostLimit {
       case .invalid(let word, let reason):
         throw .usage(
           "\(flag)\(word): \(reason)",
-          help: "write a wildcard such as `web-*`, or `~` and a regular expression")
+          help: "write names, a wildcard such as `web-*`, or `~` and a regular expression")
       case .nothingLeft:
         throw .usage(
           "\(flag)\(words.joined(separator: ",")) leaves no host of \(owner)", help: choices)
@@ -58,7 +59,11 @@ extension HostCatalog {
 }
 
 extension Binding {
-  package func limited(to words: [String], _ plan: Plan, _ inventory: Inventory?)
+  /// - Parameter earlier: that of the run which adopts this one. A position must not move to another host, and an
+  ///   excluded host may have been deleted, so such a pattern decides only about new hosts, if it still can.
+  package func limited(
+    to words: [String], _ plan: Plan, _ inventory: Inventory?, after earlier: Binding? = nil
+  )
     throws(CommandError) -> Binding
   {
     if words.isEmpty { return self }
@@ -67,6 +72,13 @@ extension Binding {
     let site = inventory.map {
       SiteHosts(RunbookDirectory(of: plan.origin.file), $0, inputs: inputs.mapValues(\.inputText))
     }
-    return limited(to: Set(try HostLimit.hosts(words, in: catalog, site: site)))
+    guard let earlier, words.joined().contains(where: "![".contains) else {
+      return limited(to: Set(try HostLimit.hosts(words, in: catalog, site: site)))
+    }
+    let matched =
+      words.joined().contains("[") ? nil : try? HostLimit.hosts(words, in: catalog, site: site)
+    return limited(
+      to: Set(matched ?? []).subtracting((earlier.outside ?? []).map(\.name)).union(
+        earlier.groups.values.joined()))
   }
 }

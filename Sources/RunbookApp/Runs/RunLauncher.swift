@@ -135,6 +135,9 @@ import RunbookSystem
     if (steps.arguments + [limit ?? ""]).contains(where: { $0.utf8.contains(0) }) {
       throw Refusal(kind: .invalid, reason: "A value must not contain a NUL character.")
     }
+    if steps.arguments.contains(where: { $0.hasSuffix("=") }) {
+      throw Refusal(kind: .invalid, reason: "The name of a step is empty.")
+    }
     let start: [String] =
       [identity.name] + (identity.environment.map { ["--environment=" + $0] } ?? [])
     func words(_ shown: (String) -> String) -> [String] {

@@ -189,7 +189,6 @@ package struct Narrowing {
   }
 
   private func nodes(around step: StepPath) -> [PlanIndex.Node] {
-    guard let own = state.index.node(of: step) else { return [] }
-    return sequence(first: own) { state.index[$0].parent }.map { state.index[$0] }
+    state.index.ids(around: step).map { state.index[$0] }
   }
 }

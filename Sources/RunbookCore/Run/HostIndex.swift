@@ -25,6 +25,10 @@ extension RunState {
   /// Each host's position in the inventory.
   package var hostPositions: [String: Int] { hostIndex.positions }
 
+  package func isContainer(_ target: Target) -> Bool {
+    target.name.flatMap(host(named:))?.containerClient != nil
+  }
+
   package func host(named name: String) -> Host? {
     hostIndex.positions[name].map { binding.hosts[$0] }
   }

@@ -36,6 +36,11 @@ extension PlanIndex {
     return rank
   }
 
+  /// The node of the step, and those of its blocks from the innermost.
+  func ids(around step: StepPath) -> [Int] {
+    node(of: step).map { Array(sequence(first: $0) { self[$0].parent }) } ?? []
+  }
+
   func encloses(_ scope: Instance, _ place: Instance) -> Bool {
     guard let outer = node(named: scope.path), let inner = node(named: place.path) else {
       return false

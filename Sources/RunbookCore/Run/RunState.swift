@@ -48,6 +48,8 @@ package struct RunState: Sendable {
     case .runEnded(let outcome, _): parts.hostLedger.runEnded(outcome, under: owner)
     case .hostGreeted(let host, let bootID, let directoryID, let freeBytes):
       if owner.connections[host] != nil { breakHolding(on: host) }
+      // If its state is on a volume, nothing else tells that a container was replaced.
+      if owner.connections[host] != nil, isContainer(host) { parts.owner.addRechecks(of: checksToRepeat.filter { site(of: $0) == host }) }
       parts.owner.apply(fact)
       parts.hostLedger.greeted(
         host, bootID: bootID, directoryID: directoryID, freeBytes: freeBytes, from: owner.machine)

@@ -22,15 +22,23 @@ package struct OmittedGuards {
 
   func guards(of change: Step) -> [StepPath] {
     (state.binding.omitted ?? []).compactMap(index.step).filter { step in
-      guard !step.followsOthers, precedes(step, change), !narrowing.isRuledOutByInputs(step) else {
-        return false
-      }
-      if step.answerers != nil || mayDecideApproval(step, before: change) { return true }
-      let protects =
-        step.isGuard || step.pointOfNoReturn != nil
-        || step.action == nil && !step.rollbackCodes.isEmpty
-      return (protects || change.pointOfNoReturn != nil) && !isInRejectedAlternative(step)
+      guard !step.followsOthers, !narrowing.isRuledOutByInputs(step) else { return false }
+      return step.answerers != nil || mayDecideApproval(step)
+        || protects(step, change) && !state.isInRejectedAlternative(step.path)
     }.map(\.path)
+  }
+
+  private func protects(_ step: Step, _ change: Step) -> Bool {
+    let shared = blocks(around: step, change)
+    if shared.contains(where: { $0.undoneAtEnd.contains(step.path) }) { return true }
+    guard precedes(step, change) else { return step.isGuard && shared.contains(where: rollsBack) }
+    return step.isGuard || !step.requires.isEmpty || step.hasAgreedOutputs
+      || step.action == nil && !step.rollbackCodes.isEmpty
+      || step.pointOfNoReturn != nil || change.pointOfNoReturn != nil
+  }
+
+  private func rollsBack(_ block: PlanIndex.Node) -> Bool {
+    if case .sequence(.rollback, _, _) = block.kind { true } else { index.isAlternative(block.id) }
   }
 
   private func mayRun(_ step: Step) -> Bool {
@@ -40,27 +48,17 @@ package struct OmittedGuards {
   /// In a loop, a health check after the change guards the next iteration.
   private func precedes(_ step: Step, _ later: Step) -> Bool {
     index.follows(Instance(later.path), Instance(step.path))
-      || blocks(around: step).contains {
-        index[$0].loop != nil && blocks(around: later).contains($0)
-      }
+      || blocks(around: step, later).contains { $0.loop != nil }
   }
 
   /// What a step does can reach the condition of a named approver in any way, also through a file.
-  private func mayDecideApproval(_ step: Step, before change: Step) -> Bool {
+  private func mayDecideApproval(_ step: Step) -> Bool {
     index.namedQuestions.compactMap { index.step(index[$0].name) }.contains {
-      mayRun($0) && narrowing.isDecidedDuringRun($0) && precedes(step, $0) && precedes($0, change)
+      mayRun($0) && narrowing.isDecidedDuringRun($0) && precedes(step, $0)
     }
   }
 
-  /// Another alternative of its `first of` runs instead, as it would after a failure.
-  private func isInRejectedAlternative(_ step: Step) -> Bool {
-    blocks(around: step).contains {
-      index.isAlternative($0) && state.omits(node: $0)
-        && index[$0].parent.map(state.omits(node:)) == false
-    }
-  }
-
-  private func blocks(around step: Step) -> [Int] {
-    Array(sequence(first: index.node(of: step.path) ?? index.root) { index[$0].parent })
+  private func blocks(around step: Step, _ other: Step) -> [PlanIndex.Node] {
+    index.ids(around: step.path).filter(index.ids(around: other.path).contains).map { index[$0] }
   }
 }

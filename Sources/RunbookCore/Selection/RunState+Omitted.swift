@@ -15,10 +15,21 @@ extension RunState {
 
   /// Why the output has no value, not even its default: `lag = 0` would say that somebody has looked.
   func omission(of output: OutputReference) -> String? {
-    guard binding.omitted != nil, let writer = output.writers.last,
-      output.writers.allSatisfy({ omits($0) })
-    else { return nil }
-    return "`\(writer)` was not selected"
+    omittedWriter(of: output).map { "`\($0)` was not selected" }
+  }
+
+  /// Each alternative of a `first of` may have a writer, and any that runs needs its own.
+  package func omittedWriter(of output: OutputReference) -> StepPath? {
+    guard binding.omitted != nil else { return nil }
+    let omitted = output.writers.filter { omits($0) }
+    return omitted.last { omitted.count == output.writers.count || !isInRejectedAlternative($0) }
+  }
+
+  /// Another alternative of its `first of` runs instead, as it would after a failure.
+  func isInRejectedAlternative(_ step: StepPath) -> Bool {
+    index.ids(around: step).contains {
+      index.isAlternative($0) && omits(node: $0) && index[$0].parent.map(omits(node:)) == false
+    }
   }
 
   /// Before the run: the first selected step that needs such an output, unless its inputs rule it out.
@@ -46,7 +57,7 @@ extension RunState {
     var found = Array(outputs(named: own, in: step.environment))
     found += outputs(
       named: Set(step.user?.names ?? []), in: step.userEnvironment ?? step.environment)
-    for id in sequence(first: index.node(of: step.path) ?? index.root, next: { index[$0].parent }) {
+    for id in index.ids(around: step.path) {
       if let (when, environment) = index[id].when {
         found += outputs(named: Set(when.names), in: environment)
       }

@@ -4,6 +4,8 @@ package enum SelectionProblem: Error, Hashable, Sendable {
   /// It names an `apply` or a `rollback` block.
   case dependent(String)
   case nothingLeft
+  /// An edit removes this omitted step and adds others, of which one may be its successor.
+  case replaced(StepPath)
 }
 
 extension Binding {
@@ -15,10 +17,12 @@ extension Binding {
   {
     if selection.isEmpty { return self }
     let index = PlanIndex(plan)
-    var kept = try selection.steps(in: index)
+    let kept: Set<StepPath>
     if let earlier {
-      let known = earlier.index.steps.map(\.path)
-      kept = kept.subtracting(known).union(known.filter { !earlier.omits($0) })
+      kept = try earlier.selectedSteps(
+        in: index, after: PlanDifference(from: earlier.plan, earlier.binding, to: plan, self))
+    } else {
+      kept = try selection.steps(in: index)
     }
     let chosen = index.steps.filter { !$0.followsOthers && kept.contains($0.path) }
     if chosen.isEmpty { throw .nothingLeft }
@@ -29,6 +33,23 @@ extension Binding {
         $0.followsOthers ? !index.isNeeded($0, by: chosen) : !kept.contains($0.path)
       }.map(\.path).unlessEmpty
     return binding
+  }
+}
+
+extension RunState {
+  /// An added step is wanted, unless it is in a phase that the run leaves out.
+  fileprivate func selectedSteps(in edited: PlanIndex, after difference: PlanDifference)
+    throws(SelectionProblem) -> Set<StepPath>
+  {
+    if let gone = difference.removed.first(where: { omits($0) }), !difference.added.isEmpty {
+      throw .replaced(gone)
+    }
+    let names = Dictionary(difference.renamed.map { ($0.old, $0.new) }) { $1 }
+    let phases = index.nodes.filter { omits(node: $0.id) }.map { $0.name + "/" }
+    return Set(edited.steps.map(\.path)).subtracting(
+      (binding.omitted ?? []).map { names[$0] ?? $0 }
+    )
+    .subtracting(difference.added.filter { phases.contains(where: $0.hasPrefix) })
   }
 }
 

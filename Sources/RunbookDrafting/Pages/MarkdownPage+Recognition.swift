@@ -11,7 +11,8 @@ extension MarkdownPage {
     if [".sh", ".bash", ".zsh"].contains(where: name.hasSuffix) { return false }
     let text: String = String(
       decoding: SavedText.normalized(file.bytes).prefix(1 << 18), as: UTF8.self)
-    let lines: [String] = text.lines.drop { CommandList.trimmed($0).isEmpty }.map(withPlainMarkup)
+    let lines: [String] = withPlainMarkup(
+      Array(text.lines.drop { CommandList.trimmed($0).isEmpty }))
     guard !text.hasPrefix("#!"), HistoryFormat(of: lines, fileName: file.name) == .plain else {
       return false
     }

@@ -32,7 +32,7 @@ struct MarkdownPage {
         "line \(long + 1) of the page is longer than 8 KiB",
         help: "shorten it, or remove it if it is an embedded image")
     }
-    lines = lines.map(Self.withPlainMarkup)
+    lines = Self.withPlainMarkup(lines)
     takeFrontMatter(from: &lines)
     read(lines.joined(separator: "\n"), depth: 0)
     let tops: [Int] = blocks.indices.filter {
@@ -46,16 +46,6 @@ struct MarkdownPage {
 
   static func tooLarge(_ what: String) -> CommandError {
     .usage("the page \(what)", help: "split it, and draft a runbook from each procedure")
-  }
-
-  /// Wikis put no-break spaces before and after the marks of headings, lists and fences, which hides them.
-  static func withPlainMarkup(_ line: String) -> String {
-    guard line.unicodeScalars.contains(where: SavedText.isNoBreakSpace) else { return line }
-    let plain: String = String(
-      String.UnicodeScalarView(line.unicodeScalars.map { SavedText.isNoBreakSpace($0) ? " " : $0 }))
-    let markup = /(?:[ \t>]|[-*+] |\d+[.)] |\[[ xX]\] )*(?:(?:\#{1,6} |```|~~~).*|[-=]+ *$)?/
-    let count: Int = plain.prefixMatch(of: markup)?.0.unicodeScalars.count ?? 0
-    return String(plain.unicodeScalars.prefix(count)) + String(line.unicodeScalars.dropFirst(count))
   }
 
   private mutating func takeFrontMatter(from lines: inout [String]) {

@@ -249,14 +249,16 @@ final class HostConnections {
 
   /// Whether the host, on this owner's first contact, has no state of the run left. Either it was
   /// reinstalled, or a newer copy of this journal has ended the run there and steps would start twice. False
-  /// if an action is in flight there: recovery puts that action in doubt anyway.
+  /// if an action is in flight there: recovery puts that action in doubt anyway. A container can be replaced within
+  /// seconds, so it is checked at every contact.
   private func hasForgotten(_ host: Target, _ facts: HostFacts) -> Bool {
-    guard let known = run.state.hosts[host], run.state.owner.connections[host] == nil,
+    let isFirst = run.state.owner.connections[host] == nil
+    guard let known = run.state.hosts[host], isFirst || run.state.isContainer(host),
       !known.isCleanedUp,
       // If the previous owner ran on another machine, a new local directory is expected.
       host != .local || known.machine == run.state.owner.machine,
       let directoryID = known.directoryID, directoryID != facts.directoryID, facts.claims.isEmpty,
-      !run.state.owner.overrides.contains(.reinstalledHost)
+      !isFirst || !run.state.owner.overrides.contains(.reinstalledHost)
     else { return false }
     if known.isReaddressed { return !run.state.owner.overrides.contains(.replacedHost) }
     return !run.state.inFlight.contains { key in

@@ -93,7 +93,13 @@ struct RouteReader {
   /// `docker` for `community.docker.docker`.
   private func connection() throws(Problem) -> String {
     if let own = try value("reprise_connection") { return own }
-    return Self.plugin(row.host.columns["ansible_connection"] ?? "")
+    let written = row.host.columns["ansible_connection"] ?? ""
+    if row.obstacles["ansible_connection"] != nil, written.contains(/docker|podman|kubectl/) {
+      throw Problem(
+        variable: "ansible_connection", reason: "is a template that may choose a container",
+        help: "set `reprise_connection`")
+    }
+    return Self.plugin(written)
   }
 
   private func container(_ program: ContainerClient.Program) throws(Problem) -> Host {

@@ -151,7 +151,8 @@ package struct FailureText {
       (text, origin) = (code.firstLine, code.origin)
     }
     let call = NamedCall(failure.tail)
-    var lines = [CheckText.line("ran", call.asked ?? text, remark: origin.place)] + call.answerLines
+    let typed = state.binding.command.map { _ in CheckText.line("ran", state.plan.title ?? "") }
+    var lines = [typed ?? CheckText.line("ran", call.asked ?? text, remark: origin.place)] + call.answerLines
     for (position, said) in call.others.enumerated() {
       lines.append(CheckText.line(position == 0 ? "said" : "", said))
     }

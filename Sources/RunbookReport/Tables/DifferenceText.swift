@@ -5,6 +5,7 @@ package struct DifferenceText {
   private let difference: PlanDifference
   private let state: RunState
   private let after: PlanIndex
+  private let omitted: [StepPath]
   private let hosts: (added: [String], removed: [String])
   private let commands: Commands
   /// The most changed lines to show for one text.
@@ -21,6 +22,7 @@ package struct DifferenceText {
     self.difference = difference
     self.state = state
     after = PlanIndex(plan)
+    omitted = binding.omitted ?? []
     self.commands = commands
   }
 
@@ -37,7 +39,7 @@ package struct DifferenceText {
     }
     for step in difference.added {
       lines.append(
-        head("+ added", step, isEarly(step) ? "later steps have already run: it runs next" : ""))
+        head("+ added", step, omitted.contains(step) ? "not selected: it will not run" : isEarly(step) ? "later steps have already run: it runs next" : ""))
     }
     for step in difference.removed { lines.append(head("- removed", step, standing(step))) }
     for names in difference.renamed {

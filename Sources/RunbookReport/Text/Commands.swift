@@ -31,7 +31,7 @@ package struct Commands: Hashable, Sendable {
     var command = state.binding.command
     if let hosts, !hosts.isEmpty { command?.hosts = hosts.joined(separator: ",") }
     words = command?.arguments ?? words + (state.binding.selection?.arguments ?? [])
-    for input in state.plan.inputs where command == nil || input.origin.file != state.plan.origin.file {
+    for input in state.plan.inputs where command == nil {
       guard let value = state.binding.inputs[input.name], state.binding.isOwn(input) else {
         continue
       }

@@ -5,7 +5,7 @@ package enum LimitText {
   /// What a run leaves out from its start.
   package static func lines(_ plan: Plan, _ binding: Binding) -> [Line] {
     let omitted = binding.omitted == nil ? [] : RunState(plan: plan, binding: binding).omittedSteps
-    return hosts(plan, binding) + (omitted.isEmpty ? [] : [Line("Without " + Words.list(omitted, most: 12), .attention)])
+    return hosts(plan, binding) + (omitted.isEmpty ? [] : [Line("Not selected: " + Words.list(omitted, most: 12), .attention)])
   }
 
   /// `Only on db-1: 1 of the 3 hosts of db, none of control`; nothing where nothing was limited.

@@ -37,7 +37,7 @@ struct StepFields {
     let options = names.prefix(1000).map { name -> Markup in "<option value=\"\(name)\"></option>" }
     return """
       <details class="choose"\(Self.read(given).isEmpty ? "" : " open")><summary>\(words("Choose steps", "Choisir les étapes"))</summary>\(fields)\
-      <p class="quiet">\(words("Steps or phases, separated by commas.", "Étapes ou phases, séparées par des virgules."))</p>\
+      <p class="quiet">\(words("Steps or phases, separated by commas", "Étapes ou phases, séparées par des virgules"))\(words.colon) \(words.list(names, most: 30))</p>\
       <datalist id="step-names">\(options)</datalist></details>
       """
   }

@@ -70,7 +70,8 @@ struct ChosenRunbook: ParsableArguments {
     }
     if !overrides.contains(.skippedGuard), let skipped = LimitedApprovals(state).firstSkipped {
       throw .usage(
-        "with this limit, `\(skipped.change)` would run without `\(skipped.guard)`",
+        "with this limit, `\(skipped.change)` would run without `\(skipped.guard)`"
+          + (LimitText.omittedGuards(state).map { ", and " + $0 } ?? ""),
         help: "include a host of that step. To do without it" + way(past: .skippedGuard))
     }
     if !overrides.contains(.skippedGuard), let lack = LimitText.omittedGuards(state) {

@@ -12,13 +12,21 @@ enum OtherToolHints {
   ///
   /// - Parameter reason: the parser's error message.
   static func meaning(of words: [String], refused reason: String) -> CommandError? {
-    guard let command = words.first, ["run", "plan", "hosts", "exec"].contains(command) else { return nil }
+    guard let command = words.first, ["run", "plan", "hosts", "exec", "resume"].contains(command) else { return nil }
+    if command == "resume" {
+      return reason.contains(/'--(only|skip|start-at)\b[=']/)
+        ? .usage("a run keeps the steps that it was started with", help: "edit the runbook and add --adopt, or start a new run") : nil
+    }
     if command == "exec" { return meaning(ofExecRefusal: reason) }
     let rest = words.dropFirst()
     if command == "run", let look = rest.first(where: ["--check", "--dry-run"].contains) {
       return .usage(
         "`reprise run` has no \(look)",
         help: "what it would do: `\(typed(["plan"] + rest.filter { $0 != look }))`")
+    }
+    // Ansible splits such a value, or reads it as JSON.
+    if zip(rest, rest.dropFirst()).contains(where: { option($0)?.words == ["--input"] && $1.contains(where: " {".contains) }) {
+      return .usage("`reprise \(command)` has no -e", help: "give each value its own `--input NAME=VALUE`, or all in `--input @FILE`")
     }
     if let first = rest.lazy.compactMap(option).first {
       return .usage(
@@ -61,6 +69,7 @@ enum OtherToolHints {
   /// An option that `exec` does not know is more likely the command's than Ansible's.
   private static func meaning(ofExecRefusal reason: String) -> CommandError? {
     guard let name = reason.firstMatch(of: /Unknown option '([^']+)'/)?.1 else { return nil }
+    if name == "--limit" { return .usage("`reprise exec` has no --limit", help: "its first word is a pattern: `reprise exec 'web:&eu' COMMAND`") }
     return .usage(
       "`reprise exec` has no \(name)",
       help: "put -- before a command that has options: `reprise exec HOSTS \(name == "-i" ? "--inventory FILE " : "")-- COMMAND`")

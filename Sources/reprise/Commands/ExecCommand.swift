@@ -37,7 +37,8 @@ struct ExecCommand: Command {
   @Option(help: ArgumentHelp("End it after this time, such as 30s.", valueName: "duration"))
   var timeout: String?
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json: Bool = false
-  @OptionGroup var given: InputOptions
+  @Option(help: ArgumentHelp("Override the site's inventory.", valueName: "file")) var inventory:
+    String?
   @OptionGroup var hosts: HostOptions
   @OptionGroup var place: RunbookOptions
   @OptionGroup var driving: DrivingOptions
@@ -55,7 +56,12 @@ struct ExecCommand: Command {
       throw ValidationError("--as takes the name of a user")
     }
     // In `exec web tar --verbose x`, the option would silently be ours.
-    if command.count > 1, !CommandLine.arguments.contains(command) {
+    let after = CommandLine.arguments.reversed().prefix { $0 != command.last }
+    let isAmbiguous =
+      command.count > 1
+      || !command[0].contains(" ")
+        && after.contains { $0.contains(/^--(verbose|json|timeout|config|color)/) }
+    if isAmbiguous, Array(CommandLine.arguments.suffix(command.count)) != command {
       throw ValidationError("put the options of reprise first, then -- and the command")
     }
   }
@@ -71,7 +77,7 @@ struct ExecCommand: Command {
       path: place.directory == BuiltInRunbooks.directory
         ? (TextFile.exists("runbooks") ? "runbooks" : ".") : place.directory)
     let runbook = try CommandRunbook(
-      asked, on: words, in: directory, inventory: given.inventory, inputs: given.values())
+      asked, on: words, in: directory, inventory: inventory)
     if !runbook.warnings.isEmpty {
       Output.error.write(
         DiagnosticRenderer.render(runbook.warnings, color: common.errorStyle.isColored) + "\n")
@@ -81,7 +87,7 @@ struct ExecCommand: Command {
     let session = try await RunSession.begin(
       common.location.openStore(forNewRun: true), plan: runbook.loaded.plan,
       sources: runbook.loaded.texts, binding: runbook.binding,
-      inventory: given.inventory, connection: hosts.kept, listedName: AdHocCommand.listedName,
+      inventory: inventory, connection: hosts.kept, listedName: AdHocCommand.listedName,
       options: manner.driveOptions)
     return try await WatchedRun(session: session, expected: [:]).drive(manner)
   }

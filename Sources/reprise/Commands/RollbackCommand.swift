@@ -64,6 +64,9 @@ struct RollbackCommand: Command {
       throw CommandError.usage("run \(summary.id) never started, so there is nothing to undo", help: record.reason)
     }
     var state = try await store.state(of: summary.id)
+    if state.binding.command != nil {
+      throw CommandError.usage("run \(summary.id) is a command, which has no rollback", help: "undo it with another `reprise exec`")
+    }
     try without.check(against: state)
     if !without.hosts.isEmpty, state.rollbacks[Instance("")] == .underway, state.cancelledBy == nil, overrides.isEmpty,
       !dryRun, !json, !pastPointOfNoReturn, driving.expectedEvents == nil,

@@ -33,6 +33,8 @@ struct PlainRenderer: Renderer {
       case .notMet(let host, let reason):
         let words = "\(Words.host(host)) is not responding: \(reason); will retry when needed"
         lines.append(log.notice(words, at: now))
+      // It is shown at the end, folded.
+      case .output where log.state.binding.command != nil: break
       case .output(let task, let stream, let bytes):
         lines += log.printed(task, chunks.join(bytes, of: task, stream), at: now)
       case .asking(let task): lines += log.asking(task, at: now)

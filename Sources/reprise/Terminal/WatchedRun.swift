@@ -242,7 +242,7 @@ import Synchronization
     if case .journalFailed(.damaged) = end {
     } else {
       evidence = await session.store.evidence(of: state)
-      if state.binding.command != nil, !manner.isJSON, !session.isRollbackRequested {
+      if state.binding.command != nil, !manner.isJSON {
         let folded = try? await FoldedOutput(state, in: session.store).lines(manner.commands)
         manner.output.write((folded ?? ["The hosts' output can't be read from the state."]).rendered(manner.style))
       }
@@ -258,6 +258,11 @@ import Synchronization
     case .stopped(.waitingForPerson):
       lines = ProposalText(state).lines(manner.commands) + text(.stopped(.waitingForPerson)).lines
     case .stopped(let reason): lines = text(.stopped(reason)).lines
+    case .journalFailed(.forgotten(let run, let host)) where state.isContainer(.host(host)):
+      lines =
+        [Line("\(host) has nothing left of run \(run). If the container was replaced, it lacks the steps so far.", .bad)]
+        + Line("To continue in it anyway:  ").ending(with: manner.commands.resume(run, Safeguard.flag([.reinstalledHost])))
+        + Line("Run \(run) stopped. To continue without it:  ").ending(with: manner.commands.resume(run, Commands.without([host])))
     case .journalFailed(let error):
       Output.error.write(
         ErrorText(commands: manner.commands, style: manner.common.errorStyle).text(error))

@@ -8,6 +8,8 @@ package struct HostCatalog: Sendable {
   package var eligible: Set<String>
   /// The groups of a runbook or a site. No wildcard matches their names, since an author may add any.
   package var declared: [String: [String]] = [:]
+  /// False for the hosts of a run, whose groups have lost members or their order.
+  package var hasPositions: Bool = true
   private let known: Set<String>
   private var groupNames: [String] = []
   private var groups: [String: [String]] = [:]

@@ -71,6 +71,9 @@ package struct HostPattern {
       all = catalog.members(where: matcher.matches)
     }
     if let (first, last) = positions {
+      guard catalog.hasPositions else {
+        throw .invalid(text, reason: "a position counts only at the start of a run")
+      }
       let start = first < 0 ? all.count + first : first
       let end = first < 0 ? start : min(last, all.count - 1)
       all = 0 <= start && start <= end ? Array(all[start...end]) : []
