@@ -107,6 +107,7 @@ class AnyEngine:
     def test_a_replacement_between_steps_stops_the_run(self):
         self.start()
         self.assertIn("If the container was replaced", self.replace_between_steps())
+        self.place.reprise("resume", "r", "--override=lasting-check", status=73)
         self.place.reprise("resume", "r", "--override=reinstalled-host,lasting-check")
         self.assertEqual(self.log(), "b\n")
 
@@ -150,6 +151,20 @@ class Docker(AnyEngine, Inventoried):
         self.engine.remove(self.name)
         self.engine.start(self.name, more=["--volume=home:/root"])
         self.assertIn("lasting-check", self.replace_between_steps(more=["--volume=home:/root"]))
+
+    def test_a_rerun_does_not_hide_a_replacement(self):
+        self.start()
+        self.place.write(
+            "r",
+            f"""step a on boxes {{ run `touch /srv/a` rollback `:` }}
+            step b on boxes {{ run `{SLOW}` rollback `:` if interrupted rerun }}""",
+        )
+        self.place.kill_when(self.log, "run", "r")
+        self.engine.remove(self.name)
+        self.engine.start(self.name)
+        self.sh("touch /srv/go")
+        self.assertIn("lacks the steps so far", self.place.reprise("resume", status=73))
+        self.assertEqual(self.log(), "")
 
     def test_a_restart_is_a_doubt(self):
         self.start()

@@ -129,16 +129,22 @@ class HostPatterns(ServedTest):
         place, log = self.place, self.place.directory / "log"
 
         def inventory(names):
+            """A capital letter is a frozen host."""
             (place.runbooks / "h.csv").write_text(
-                "name,reprise_connection\n" + "".join(f"{name},local\n" for name in names)
+                "name,reprise_connection,groups\n"
+                + "".join(f"{name.lower()},local,{'frozen' * name.isupper()}\n" for name in names)
             )
 
         place.write(
             "r",
             f'inventory "h.csv" hosts g where name != "" step w {{ check `test -e {log}` }} step s on g {{ run `echo $host >>{log}` rollback `:` }}',
         )
-        for pattern, later in (("g[0]", "cab"), ("!b", "a")):
-            inventory("ab")
+        for pattern, first, later in (
+            ("g[0]", "ab", "cab"),
+            ("!b", "ab", "a"),
+            ("!frozen", "abC", "aBC"),
+        ):
+            inventory(first)
             place.reprise("run", "r", "--limit", pattern, status=1)
             place.reprise("resume", "r", "--limit=g[0]", status=64)
             inventory(later)

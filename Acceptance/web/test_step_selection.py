@@ -130,6 +130,10 @@ class StepSelection(ServedTest):
         self.assertIn(
             "keep its name", self.place.reprise("resume", "work", "--adopt", "--yes", status=64)
         )
+        (self.place.runbooks / "go").unlink()
+        self.place.write("work", act("a") + WAIT + act("c"))
+        self.place.reprise("resume", "work", "--adopt", "--yes", status=1)
+        (self.place.runbooks / "go").touch()
         self.place.write("work", act("a") + WAIT + act("b") + act("c") + act("d"))
         self.place.reprise("resume", "work", "--adopt", "--yes")
         self.assertEqual(self.log(), "c d")
@@ -140,10 +144,10 @@ class StepSelection(ServedTest):
         )
         (self.place.runbooks / "go").touch()
         self.place.write(
-            "work", f"phase p {{ {act('a')} {act('n')} }}" + act("fix") + WAIT + act("b") + act("c")
+            "work", f"phase q {{ {act('a')} {act('n')} }}" + act("fix") + WAIT + act("b") + act("c")
         )
         self.assertRegex(
-            self.place.reprise("resume", "work", "--adopt", "--yes"), "p/n +not selected"
+            self.place.reprise("resume", "work", "--adopt", "--yes"), "q/n +not selected"
         )
         self.assertEqual(self.log(), "fix c")
 

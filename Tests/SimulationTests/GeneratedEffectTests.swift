@@ -25,11 +25,14 @@ struct GeneratedEffectTests {
   }
 
   @Test func runOnlyTheSelectedSteps() async throws {
+    var narrowed = 0
     for seed in stride(from: UInt64(4), to: 300, by: 5) {
       let (effects, guards) = try await (EffectTrial.run(seed: seed), GuardTrial.run(seed: seed))
       #expect(effects.findings.isEmpty, "make soak-runs RUNS='effects 1 \(seed)'\n\(effects)")
       #expect(guards.findings.isEmpty, "make soak-runs RUNS='guards 1 \(seed)'\n\(guards)")
+      if effects.omitsSteps { narrowed += 1 }
     }
+    #expect(narrowed > 30)
   }
 
   @Test func passTheirGuards() async throws {

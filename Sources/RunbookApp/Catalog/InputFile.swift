@@ -85,7 +85,7 @@ package struct InputFile {
     let bare = SavedText.trimmed(
       String(written[..<(written.firstRange(of: /[ \t]#/)?.lowerBound ?? written.endIndex)]))
     if bare.first.map((isYAML ? "\"'|>&*!{[#" : "\"'").contains) == true { return nil }
-    return isYAML && (bare.contains(": ") || ["null", "~"].contains(bare)) ? nil : bare
+    return isYAML && (bare.contains(": ") || ["null", "~"].contains(bare.lowercased())) ? nil : bare
   }
 
   private static func text(of value: JSON) -> String? {

@@ -60,7 +60,7 @@ extension HostCatalog {
 
 extension Binding {
   /// - Parameter earlier: that of the run which adopts this one. A position must not move to another host, and an
-  ///   excluded host may have been deleted, so such a pattern decides only about new hosts, if it still can.
+  ///   excluded host may have been deleted, so in these cases the run gains no host.
   package func limited(
     to words: [String], _ plan: Plan, _ inventory: Inventory?, after earlier: Binding? = nil
   )
@@ -72,13 +72,15 @@ extension Binding {
     let site = inventory.map {
       SiteHosts(RunbookDirectory(of: plan.origin.file), $0, inputs: inputs.mapValues(\.inputText))
     }
-    guard let earlier, words.joined().contains(where: "![".contains) else {
+    let own = earlier.map { Set($0.groups.values.joined()) }
+    if let own, HostPattern(words, in: catalog).hasPositions { return limited(to: own) }
+    do {
       return limited(to: Set(try HostLimit.hosts(words, in: catalog, site: site)))
+    } catch {
+      var pattern = HostPattern(words, in: catalog)
+      try pattern.addGroups { (name) throws(CommandError) in try site?.members(of: name) }
+      guard let own, let matched = try? pattern.withoutIdleExclusions.hosts() else { throw error }
+      return limited(to: own.intersection(matched))
     }
-    let matched =
-      words.joined().contains("[") ? nil : try? HostLimit.hosts(words, in: catalog, site: site)
-    return limited(
-      to: Set(matched ?? []).subtracting((earlier.outside ?? []).map(\.name)).union(
-        earlier.groups.values.joined()))
   }
 }

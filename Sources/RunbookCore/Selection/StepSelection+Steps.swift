@@ -37,7 +37,7 @@ extension Binding {
 }
 
 extension RunState {
-  /// An added step is wanted, unless it is in a phase that the run leaves out.
+  /// An added step is wanted, unless `--skip` names it, or the run leaves out the rest of its phase.
   fileprivate func selectedSteps(in edited: PlanIndex, after difference: PlanDifference)
     throws(SelectionProblem) -> Set<StepPath>
   {
@@ -45,11 +45,17 @@ extension RunState {
       throw .replaced(gone)
     }
     let names = Dictionary(difference.renamed.map { ($0.old, $0.new) }) { $1 }
-    let phases = index.nodes.filter { omits(node: $0.id) }.map { $0.name + "/" }
-    return Set(edited.steps.map(\.path)).subtracting(
-      (binding.omitted ?? []).map { names[$0] ?? $0 }
-    )
-    .subtracting(difference.added.filter { phases.contains(where: $0.hasPrefix) })
+    let (paths, added) = (Set(edited.steps.map(\.path)), Set(difference.added))
+    let omitted = Set((binding.omitted ?? []).map { names[$0] ?? $0 })
+    let skipped = (binding.selection?.skip ?? []).flatMap(edited.nodes(endingIn:)).map(\.id)
+    let unwanted = added.filter { step in
+      edited.ids(around: step).contains { block in
+        let others = paths.intersection(edited.paths(in: block)).subtracting(added)
+        return skipped.contains(block)
+          || block != edited.root && !others.isEmpty && others.isSubset(of: omitted)
+      }
+    }
+    return paths.subtracting(omitted).subtracting(unwanted)
   }
 }
 

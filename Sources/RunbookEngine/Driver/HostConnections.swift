@@ -261,6 +261,14 @@ final class HostConnections {
       !isFirst || !run.state.owner.overrides.contains(.reinstalledHost)
     else { return false }
     if known.isReaddressed { return !run.state.owner.overrides.contains(.replacedHost) }
+    // A check or a rerun may settle that doubt, but brings back no earlier step.
+    if run.state.isContainer(host),
+      run.state.tasks.values.contains(where: {
+        $0.hasSucceeded && run.state.site(of: $0.id) == host && run.state.hasChangedHost($0)
+      })
+    {
+      return true
+    }
     return !run.state.inFlight.contains { key in
       guard let attempt = run.state.attempts[key], run.state.site(of: attempt.task) == host else {
         return false

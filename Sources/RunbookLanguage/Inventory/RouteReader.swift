@@ -92,7 +92,7 @@ struct RouteReader {
 
   /// `docker` for `community.docker.docker`.
   private func connection() throws(Problem) -> String {
-    if let own = try value("reprise_connection") { return own }
+    if let own = try value("reprise_connection") { return Self.plugin(own) }
     let written = row.host.columns["ansible_connection"] ?? ""
     if row.obstacles["ansible_connection"] != nil, written.contains(/docker|podman|kubectl/) {
       throw Problem(
@@ -198,7 +198,7 @@ struct RouteReader {
   }
 
   private static func plugin(_ name: String) -> String {
-    String(name.split(separator: ".").last ?? "")
+    (name.split(separator: ".").last ?? "").lowercased()
   }
   private static func isSSH(_ name: String) -> Bool {
     ["", "ssh", "smart", "paramiko", "paramiko_ssh"].contains(plugin(name))

@@ -39,7 +39,7 @@ package struct DifferenceText {
     }
     for step in difference.added {
       lines.append(
-        head("+ added", step, omitted.contains(step) ? "not selected: it will not run" : isEarly(step) ? "later steps have already run: it runs next" : ""))
+        head("+ added", step, omitted.contains(step) ? "not selected: it will not run" : isEarly(step) ? "later steps have already run: it runs next" : omitted.isEmpty ? "" : "joins the selected steps"))
     }
     for step in difference.removed { lines.append(head("- removed", step, standing(step))) }
     for names in difference.renamed {

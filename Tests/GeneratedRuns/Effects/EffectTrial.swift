@@ -9,6 +9,7 @@ package struct EffectTrial {
   package struct Report: Sendable, CustomStringConvertible {
     package var findings: [String] = []
     package var outcomes: [RunOutcome] = []
+    package var omitsSteps = false
     var story: [String] = []
 
     package var description: String { (story + findings).joined(separator: "\n") }
@@ -38,6 +39,7 @@ package struct EffectTrial {
   {
     var trial = EffectTrial(venue: venue, runbook: runbook, choices: Choices(scrambling: ~seed))
     trial.report.story = [runbook.text]
+    trial.report.omitsSteps = !runbook.omitted.isEmpty
     do {
       try await trial.work()
     } catch {

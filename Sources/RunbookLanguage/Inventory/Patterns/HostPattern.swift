@@ -18,7 +18,7 @@ package struct HostPattern {
     }
   }
 
-  private let terms: [Term]
+  private var terms: [Term]
   private var catalog: HostCatalog
 
   /// - Parameter words: the pattern, split at its commas.
@@ -29,6 +29,19 @@ package struct HostPattern {
       catalog.has(Term(word).text)
         ? [word] : word.splitOutsideBrackets { $0 == ":" || $0.isWhitespace }
     }.map(Term.init)
+  }
+
+  package var hasPositions: Bool {
+    terms.contains { !catalog.has($0.text) && Self.split($0.text).positions != nil }
+  }
+
+  /// Without the exclusions that match nothing.
+  package var withoutIdleExclusions: HostPattern {
+    var pattern = self
+    pattern.terms = terms.map {
+      $0.sign == "!" && (try? hosts(of: $0.text)) == nil ? Term("&*") : $0
+    }
+    return pattern
   }
 
   /// Looks up the names that the catalog lacks.
