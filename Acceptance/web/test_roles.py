@@ -35,7 +35,7 @@ class Roles(ServedTest):
         self.assertEqual(place.runs(), [])
 
         form = bob.send("GET", "/start/deploy").text
-        self.assertEqual(re.findall(r'<option value="(\w*)"', form), ["qa"])
+        self.assertEqual(re.findall(r'<option value="(\w*)"[^>]*>\w', form), ["qa"])
         self.assertEqual(re.findall(r'name="input-(\w+)"', form), ["env", "size"])
         self.assertIn('min="1" max="9"', form)
         again = bob.submit("/start/deploy", do="run", **{"input-size": "77"})
@@ -115,7 +115,7 @@ class Roles(ServedTest):
         member("dev", source="127.0.0.2").api("/runs", status=401)
         member("", name="group dev").api("/runs", status=401)
         form = member("dev, qa").send("GET", "/start/deploy").text
-        self.assertEqual(re.findall(r'<option value="(\w*)"', form), ["qa", "staging"])
+        self.assertEqual(re.findall(r'<option value="(\w*)"[^>]*>\w', form), ["qa", "staging"])
         self.assertIn('href="/bye"', form)
         self.assertEqual(
             member("dev").submit("/start/deploy", do="run", **{"input-env": "qa"}).status, 409
