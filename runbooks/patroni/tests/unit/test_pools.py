@@ -7,7 +7,7 @@ from unittest import mock
 
 from reprise_patroni.access.pgbouncer import Pooler, poolers
 from reprise_patroni.refusal import Refusal
-from reprise_patroni.rollout import pools, watcher
+from reprise_patroni.rollout import pools, routing, watcher
 
 
 class Entries(unittest.TestCase):
@@ -91,6 +91,7 @@ class LostPgBouncer(unittest.TestCase):
         running.descriptors = lost.descriptors = []
         with (
             mock.patch.object(watcher, "start") as start,
+            mock.patch.object(routing, "Console", lambda pooler, _: pooler),
             mock.patch.object(pools, "Console", lambda pooler, _: pooler),
         ):
             pausing.watch_pools("run", "60")

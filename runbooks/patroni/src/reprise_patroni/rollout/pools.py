@@ -17,24 +17,20 @@ from functools import cached_property
 
 from reprise_patroni.access import temporary
 from reprise_patroni.access.console import Console, at_once
-from reprise_patroni.access.network import split_address
-from reprise_patroni.access.pgbouncer import Pooler, Route, poolers
+from reprise_patroni.access.pgbouncer import Pooler
 from reprise_patroni.access.psql import Unanswered
 from reprise_patroni.documents import lookup
-from reprise_patroni.membership.voters import aliases, host_of
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement.question import naming
 from reprise_patroni.rollout import watcher
-from reprise_patroni.rollout.base import UNREADABLE, Rollout
-from reprise_patroni.rollout.topology import Topology
+from reprise_patroni.rollout.base import UNREADABLE
+from reprise_patroni.rollout.routing import Routing, Unrouted
 from reprise_patroni.system import attempt, insist, wait_for
 
 NOTE = "paused_pools"
 NOTE_SECONDS = 20
 # The share of max_pause that open transactions get.
 DRAIN_SHARE = 1 / 3
-# A balancer may alternate between the former leader and the new one for a while.
-PROBES = 4
 WATCHER_GRACE = 5
 WATCHER_SPARE = 600
 
@@ -43,45 +39,10 @@ class Overrun(Refusal):
     """The change is done, but the clients were not held until its end."""
 
 
-class Unrouted(Refusal):
-    """Its clients do not reach the leader, so a pause would spare them nothing."""
-
-
-class Pausing(Rollout):
-    @cached_property
-    def _poolers(self) -> list[Pooler]:
-        listed = [facts["pools"] for facts in self.surveyed.values() if "pools" in facts]
-        found = [one for pools in listed for one in poolers(pools["listed"], pools["address"])]
-        return list({str(one): one for one in found if str(one) not in self._beside}.values())
-
-    @cached_property
-    def _beside(self) -> list[str]:
-        """A pause would only hold their clients on a member that no longer leads."""
-        return sorted(
-            {one for f in self.surveyed.values() for one in lookup(f, "pools.beside") or []}
-        )
-
-    @cached_property
-    def _consoles(self) -> dict[Pooler, Console]:
-        return {pooler: Console(pooler, self.member) for pooler in self._poolers}
-
+class Pausing(Routing):
     @cached_property
     def _max_pause(self) -> float:
         return max(float(lookup(f, "pools.max_pause") or 0) for f in self.surveyed.values())
-
-    def _read(self) -> Topology:
-        """If the leader's clients use the PgBouncer beside it, its successor needs one too."""
-        cluster = super()._read()
-        if self._beside:
-            hosts = aliases(*map(host_of, self._beside))
-            bare = [
-                one["name"]
-                for one in cluster.listing["members"]
-                if not hosts & aliases(one.get("host", ""))
-            ]
-            if not any(self.surveyed.get(name, {}).get("leads") for name in bare):
-                cluster.unrouted.update(dict.fromkeys(bare, "any of the pgbouncers"))
-        return cluster
 
     def may_pause(self) -> None:
         require(not self._read().is_standby, "a standby cluster has no writes to hold")
@@ -238,80 +199,6 @@ class Pausing(Rollout):
                 pool["pool_mode"] != "session" or pool["sv_active"] == "0",
                 f"PgBouncer at {pooler} can't pause: {pool['database']} has clients in session mode",
             )
-
-    def _survey_routes(self, pooler: Pooler) -> tuple[set[Route], set[Route]]:
-        """Those that lead to the primary, of which there must be one; and those that don't lead to
-        this cluster, as far as this member can tell."""
-        leading, foreign, reasons = set(), set(), []
-        console = self._consoles[pooler]
-        rows = (
-            console.show("DATABASES")
-            if console.processes
-            else pooler.command(self.member, "SHOW DATABASES")
-        )
-        for route in sorted(pooler.routes(rows), key=str):
-            try:
-                if self._leads(route):
-                    leading.add(route)
-                reasons.append(f"{route}: a replica")
-            except Refusal as error:
-                foreign.add(route)
-                reasons.append(f"{route}: {error}")
-        why = "; ".join(reasons[:5]) or "it lists no database"
-        if not leading:
-            raise Unrouted(f"PgBouncer at {pooler} is not seen to follow the leader ({why})")
-        return leading, foreign
-
-    def _is_routed(self) -> bool:
-        """Whether each PgBouncer that still answers reaches the leader."""
-        for pooler in self._poolers:
-            try:
-                self._survey_routes(pooler)
-            except Refusal as error:
-                if isinstance(error, Unrouted):
-                    return False
-        return True
-
-    def _leads(self, route: Route) -> bool:
-        server = route.server(self.member)
-        system = next(iter(self.surveyed.values()))["system"]
-        require(server["system"] == str(system), "another cluster")
-        is_fixed = route.is_on_pooler and server["port"] == route.port
-        require(not is_fixed, "the member beside it, which its clients can't leave")
-        return server["recovers"] == "f"
-
-    def _leads_on(self, pooler: Pooler, leading: set[Route], foreign: set[Route]) -> bool:
-        """The routes are read again, since a callback may have rewritten them."""
-
-        def holds(route: Route) -> bool:
-            with contextlib.suppress(Refusal):
-                return all(self._leads(route) for _ in range(PROBES))
-            return False
-
-        with contextlib.suppress(Refusal):
-            console = self._consoles[pooler]
-            # A process lists the fallback `*` only once a client has used it.
-            tables = [routes or leading for routes in console.routes()]
-            good = set(filter(holds, set().union(*tables) - foreign))
-            if len(good) < len(leading) or not all(routes & good for routes in tables):
-                return False
-            # PgBouncer keeps a name's former address for dns_max_ttl.
-            stale = [
-                int(row["ttl"])
-                for row in console.show("DNS_HOSTS")
-                for route in good
-                if route.host == row["hostname"]
-                and row["addrs"]
-                and not any(
-                    holds(Route(split_address(at, 0)[0], route.port, False))
-                    for at in row["addrs"].split(",")
-                )
-            ]
-            if stale and not any(stale):
-                # It rounds the time down.
-                time.sleep(1)
-            return not any(stale)
-        return False
 
     def _checkpoint(self) -> None:
         """Shortens the one that the clients wait for. The leader may refuse a remote login."""
