@@ -107,6 +107,18 @@ def test_a_leader_that_can_not_archive_hands_back(cluster):
         cluster.assert_serves("pg1")
 
 
+@pytest.mark.parametrize("listed", ["pg1 pg2", "pg2 pg3"])
+def test_a_leader_outside_the_inventory_is_probed_too(cluster, listed):
+    with cluster.running({}):
+        cluster.on("pg3", "sed", "-i", "s/^.main./[other]/", "/etc/pgbackrest.conf")
+        cluster.list_in_inventory(*listed.split())
+        assert "archiving worked before" in said(
+            cluster.start("switchover", status=1, candidate="pg3")
+        )
+        assert cluster.leader() == "pg1"
+        cluster.assert_serves("pg1")
+
+
 def test_a_new_member_needs_what_the_catalogs_use(cluster):
     library = "/usr/lib/postgresql/15/lib/hstore.so"
     with cluster.running({"LAB_SPARES": "1"}):

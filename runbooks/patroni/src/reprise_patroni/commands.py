@@ -59,7 +59,9 @@ REPLACING = (
 )
 PROGRAMS = {
     "survey": Program("rollout.survey", "Survey", ((CLUSTER, "identify"), (EARLIER, "leader"))),
-    "service": Program("service.command", "Service", ((SERVICE, "working kept lost"),)),
+    "service": Program(
+        "service.command", "Service", ((SERVICE, "working working_elsewhere kept lost"),)
+    ),
     "switch": Program(
         "rollout.switch",
         "Switching",

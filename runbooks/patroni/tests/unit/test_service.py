@@ -25,7 +25,9 @@ class Probes(test_topology.Case):
         return service._working()
 
     def test_a_probe_that_fails_once_is_still_required_afterwards(self):
-        self.assertEqual(self.noted([Refusal("too many clients"), None]), "PostgreSQL; commits")
+        self.assertEqual(
+            self.noted([Refusal("too many clients"), None]), "PostgreSQL on pg1; commits"
+        )
 
     def test_what_does_not_work_before_the_change_is_named(self):
-        self.assertEqual(self.noted(Refusal("read-only")), "PostgreSQL; not: commits")
+        self.assertEqual(self.noted(Refusal("read-only")), "PostgreSQL on pg1; not: commits")

@@ -13,6 +13,7 @@ from functools import partial
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.pgbouncer import poolers
+from reprise_patroni.documents import Json
 from reprise_patroni.membership.voters import aliases
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.base import UNREADABLE, Rollout
@@ -22,6 +23,7 @@ from reprise_patroni.service import probes
 from reprise_patroni.system import insist
 
 SEPARATOR = "; "
+MEMBER = "PostgreSQL on "
 CONSUMER = "replication to the consumer "
 SETTLING_SECONDS = 20
 RETRY_SECONDS = 0.5
@@ -44,6 +46,25 @@ def works(probe: Callable[[], None]) -> bool:
     return False
 
 
+def noted(candidates: Iterator[Probe]) -> list[str]:
+    return [label if works(probe) else f"not: {label}" for label, probe in candidates]
+
+
+def labels(worked: str) -> set[str]:
+    """`worked` has lines HOST<tab>LABELS."""
+    lists = (line.partition("\t")[2] for line in worked.splitlines())
+    return set(SEPARATOR.join(lists).split(SEPARATOR)) - {""}
+
+
+class RemoteLeader(Member):
+    def __init__(self, member: Member, entry: Json) -> None:
+        super().__init__(member.settings)
+        self.address = {"PGHOST": str(entry["host"]), "PGPORT": str(entry.get("port") or 5432)}
+
+    def login(self) -> dict[str, str]:
+        return {**super().login(), **self.address}
+
+
 class Service(Rollout):
     def __init__(self, member: Member, context: str) -> None:
         """The context has a line each for the host's address and may_stop, and then its PgBouncers."""
@@ -59,18 +80,22 @@ class Service(Rollout):
         return retry(self._working, SETTLING_SECONDS)
 
     def _working(self) -> str:
-        cluster, found = self._read(), ["PostgreSQL"]
-        for label, probe in self._probes(cluster):
-            found.append(label if works(probe) else f"not: {label}")
+        cluster, found = self._read(), [MEMBER + plain(self._name())]
+        found += noted(self._probes(cluster))
         others = set(self.member.column(probes.CONSUMERS)) - {one.name for one in cluster.members}
         return SEPARATOR.join(found + [CONSUMER + plain(name) for name in sorted(others)])
+
+    def working_elsewhere(self, worked: str) -> str:
+        return SEPARATOR.join(
+            noted(self._remote_probes(retry(self._read, SETTLING_SECONDS), worked))
+        )
 
     def kept(self, worked: str, seconds: str = "0") -> None:
         retry(lambda: self._kept(worked), float(seconds))
 
     def _kept(self, worked: str) -> None:
         cluster, wanted = self._read(), self._wanted(worked)
-        if cluster.leader.name == self._name():
+        if self._speaks_for_leader(cluster, worked):
             present = {CONSUMER + plain(name) for one in cluster.members for name in one.senders}
             for label in sorted(one for one in wanted - present if one.startswith(CONSUMER)):
                 raise Refusal(
@@ -78,33 +103,47 @@ class Service(Rollout):
                     "SELECT application_name FROM pg_stat_replication, on each member",
                     ", ".join(name for one in cluster.members for name in one.senders) or "no row",
                 )
-        self._require(cluster, wanted)
+        self._require(cluster, worked)
 
     def lost(self, worked: str) -> str:
-        """What this member, as the new leader, does not do for clients. `kept` reports the rest."""
+        """What the new leader does not do for clients. `kept` reports the rest."""
         with contextlib.suppress(Refusal, *UNREADABLE):
             cluster = self._read()
-            if cluster.leader.name == self._name():
+            if self._speaks_for_leader(cluster, worked):
                 try:
-                    insist(lambda: self._require(cluster, self._wanted(worked)), SETTLING_SECONDS)
+                    insist(lambda: self._require(cluster, worked), SETTLING_SECONDS)
                 except Refusal as error:
                     return " ".join(str(error).split())
         return ""
 
     def _wanted(self, worked: str) -> set[str]:
-        """`worked` has lines HOST<tab>LABELS."""
-        lists = (line.partition("\t")[2] for line in worked.splitlines())
-        labels = SEPARATOR.join(lists).split(SEPARATOR)
-        return {label for label in labels if label and label.split()[-1] not in self.waived}
+        return {label for label in labels(worked) if label.split()[-1] not in self.waived}
 
-    def _require(self, cluster: Topology, wanted: set[str]) -> None:
-        for label, probe in self._probes(cluster):
+    def _require(self, cluster: Topology, worked: str) -> None:
+        wanted = self._wanted(worked)
+        for label, probe in (*self._probes(cluster), *self._remote_probes(cluster, worked)):
             try:
                 if label in wanted:
                     probe()
             except Refusal as error:
                 reason = f"{label} worked before this run, but now: {error}"
                 raise Refusal(reason, error.asked, error.answer) from None
+
+    def _speaks_for_leader(self, cluster: Topology, worked: str) -> bool:
+        name = cluster.leader.name
+        return name == self._name() or MEMBER + plain(name) not in labels(worked)
+
+    def _remote_probes(self, cluster: Topology, worked: str) -> Iterator[Probe]:
+        """Of a leader that is outside the run, or was down at its start."""
+        name = cluster.leader.name
+        if (
+            name != self._name()
+            and not cluster.is_standby
+            and self._speaks_for_leader(cluster, worked)
+        ):
+            entry = next(one for one in cluster.listing["members"] if one["name"] == name)
+            yield "commits", partial(probes.commit, RemoteLeader(self.member, entry))
+            yield "archiving", partial(probes.archive, RemoteLeader(self.member, entry))
 
     def _probes(self, cluster: Topology) -> Iterator[Probe]:
         member, me = self.member, cluster.member(self._name())
