@@ -30,14 +30,9 @@ ON_HOSTS = (
     r"RunbookTransportTests\..*|.*\.(Sudo|FileScript|HostFile|LineEdit|FileEdit|Stash|Upload"
     r"|DirectoryUpload|Download|Lock|Reach|Streams)Tests"
 )
-# …and make test those that are most likely to notice.
-SSH = "AutoDialer|HostKey|SSHLogin|SSHConfiguration"
-HOST_SAMPLES = {
-    "old": SSH,
-    "new": f"{SSH}|BulkChannel|FileScript",
-    "uutils": "Sudo|Probe|FileScript",
-    "busybox": "Probe|FileScript",
-}
+HOSTS = ("old", "new", "uutils", "busybox")
+# …and make test these on the old kind. The others follow Debian unstable, which changes daily.
+ON_OLD_HOST = r".*\.(AutoDialer|HostKey|SSHLogin|SSHConfiguration)Tests"
 LAB_DOWN = ("env", "LAB_STATE=/var/lib/reprise-lab-tests", "lab/down")
 SEEDS, SEEDS_PER_UNIT = 100_000, 5_000
 
@@ -95,8 +90,8 @@ def timeout(name: str) -> int:
 
 def chosen_hosts() -> list[str]:
     kinds = os.environ.get("REPRISE_HOSTS", "").split()
-    if not set(kinds) <= HOST_SAMPLES.keys():
-        raise SetupError(f"REPRISE_HOSTS takes these kinds: {' '.join(HOST_SAMPLES)}")
+    if not set(kinds) <= set(HOSTS):
+        raise SetupError(f"REPRISE_HOSTS takes these kinds: {' '.join(HOSTS)}")
     return kinds
 
 
@@ -120,8 +115,8 @@ def variants(suite: Unit) -> Iterator[Unit]:
         if re.fullmatch(BOTH_DATABASES, suite.name):
             state = {"REPRISE_TEST_STATE": "postgres"}
             yield replace(suite, name=f"{suite.name}@postgres", variables=state)
-    for kind in hosts or HOST_SAMPLES:
-        is_sampled = re.fullmatch(rf".*\.({HOST_SAMPLES[kind]})Tests", suite.name)
+    for kind in hosts or HOSTS:
+        is_sampled = kind == "old" and re.fullmatch(ON_OLD_HOST, suite.name)
         if is_sampled or ((hosts or is_soak()) and re.fullmatch(ON_HOSTS, suite.name)):
             yield replace(
                 suite,

@@ -100,14 +100,13 @@ def test_what_never_ran_comes_in_tiers(repository):
     repository.suite("RunbookJournalTests.ToldTests")
     names = list(states(repository))
     assert [name for name in names if not name.startswith("soak-runs/")] == [
-        *(f"EndToEndTests.SudoTests@{kind}" for kind in ("old", "new", "busybox")),
+        *(f"EndToEndTests.SudoTests@{kind}" for kind in ("old", "new", "uutils", "busybox")),
         "Acceptance/test_a.py::test_long",
         "fuzz-host",
         "package",
         "RunbookJournalTests.ToldTests",
         "RunbookJournalTests.ToldTests@postgres",
         "EndToEndTests.SudoTests",
-        "EndToEndTests.SudoTests@uutils",
         "Acceptance/test_a.py",
         "Acceptance/test_a.py::test_cell[a:b/c]",
         "Acceptance/test_a.py::test_cell[a:b c]",

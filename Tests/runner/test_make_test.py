@@ -108,20 +108,20 @@ def test_units_get_the_program_and_the_seed(repository):
 
 
 def test_some_suites_run_again_on_postgres_and_on_other_hosts(repository):
-    append, probe = "RunbookJournalTests.AppendTests", "RunbookTransportTests.ProbeTests"
+    append, keys = "RunbookJournalTests.AppendTests", "RunbookTransportTests.HostKeyTests"
     repository.suite(append)
-    repository.suite(probe)
+    repository.suite(keys)
     repository.run(".ci/test", "Tests")
-    again = {f"{append}@postgres", f"{probe}@uutils", f"{probe}@busybox"}
-    assert set(repository.started()) == {append, probe, *again}
+    again = {f"{append}@postgres", f"{keys}@old"}
+    assert set(repository.started()) == {append, keys, *again}
     repository.run(".ci/test", "Tests", REPRISE_HOSTS="old new")
-    assert set(repository.started()) == {f"{probe}@old", f"{probe}@new"}
+    assert set(repository.started()) == {f"{keys}@old", f"{keys}@new"}
     assert "takes these kinds" in repository.summary(".ci/test", "Tests", REPRISE_HOSTS="olde")
 
     repository.write("lab/host", "#!/bin/sh\necho it needs root; exit 69")
-    assert repository.summary(".ci/test", "Probe") == "0: 1 passed, 0 failed, 2 skipped"
+    assert repository.summary(".ci/test", "HostKey") == "0: 1 passed, 0 failed, 1 skipped"
     repository.write("lab/host", "#!/bin/sh\nexit 1")
-    assert repository.summary(".ci/test", "Probe") == "1: 1 passed, 2 failed, 0 skipped"
+    assert repository.summary(".ci/test", "HostKey") == "1: 1 passed, 1 failed, 0 skipped"
 
 
 def test_four_run_at_a_time_the_lab_first_and_some_alone(repository):
