@@ -1,31 +1,12 @@
 """Runs inside lab/systemd, with the package and the guide in /mnt. See test_package.py."""
 
 import re
-import subprocess
 from pathlib import Path
 
 from served import Client, eventually, is_listening
+from service import HOME, POLICY, process, restart, shell
 
-HOME = Path("/var/lib/reprise")
-
-
-def shell(code):
-    done = subprocess.run(code, shell=True, capture_output=True, text=True, timeout=300)
-    assert done.returncode == 0, (code, done.stdout, done.stderr)
-    return done.stdout.strip()
-
-
-def process(unit):
-    return shell(f"systemctl show -P MainPID reprise-{unit}")
-
-
-def restart(command):
-    before = [process("serve"), process("standby")]
-    shell(command)
-    assert not {"0", *before} & {process("serve"), process("standby")}
-    eventually(lambda: is_listening(7171))
-
-
+POLICY.unlink(missing_ok=True)
 shell("dpkg -i /mnt/*.deb")
 shell("install -d -o reprise /var/lib/reprise/runbooks")
 (HOME / "runbooks/job.runbook").write_text("""runbook job {
@@ -48,6 +29,13 @@ eventually(lambda: (HOME / "ran").exists() and (HOME / "ran").read_text() == "x\
 owners = [ada.wait(run, lambda now: now.get("process"))["process"] for run in runs]
 restart("systemctl restart reprise-serve reprise-standby")
 restart("dpkg -i /mnt/*.deb")
+
+# The site's policy forbids packages to touch one of the services.
+POLICY.write_text('#!/bin/sh\ncase $* in *reprise-serve*) exit 101 ;; esac\n')
+POLICY.chmod(0o755)
+server, standby = process("serve"), process("standby")
+shell("dpkg -i /mnt/*.deb")
+assert process("serve") == server and process("standby") not in ("0", standby)
 assert [ada.api(f"/runs/{run['run']}").get("process") for run in runs] == owners
 (HOME / "go").touch()
 for run in runs:
@@ -77,4 +65,7 @@ log = shell("journalctl --no-pager -u reprise-serve")
 assert "ada POST /api/v1/runs 201" in log and "GET /enter/*** 303" in log, log
 assert not re.search(r"/enter/\w", log) and token not in log, log
 shell("dpkg -r reprise")
+assert (process("serve"), process("standby")) == (server, "0")
+POLICY.unlink()
+shell("dpkg -i /mnt/*.deb && dpkg -r reprise")
 assert not is_listening(7171) and (HOME / "state/reprise.sqlite").exists()
