@@ -97,7 +97,7 @@ import Testing
   @Test func saysNothingAgainOfWhatFailedBefore() {
     #expect(
       closing(rolledBack(isLater: true)).lines(ended: .rolledBack).golden == """
-        Run 7f3c failed after 6.0s (3.0s this time); everything it changed is rolled back. To start again:
+        Run 7f3c failed after 6.0s; everything it changed is rolled back. To start again:
           reprise run test
         """)
   }
@@ -201,7 +201,7 @@ import Testing
         Run 7f3c stopped during rollback after 2.0s: one task is in doubt.
         ! install on web-1: unknown whether it completed
             known   started 22:13:20, web-1 rebooted while it ran, no output
-            asked   it has no check to verify it
+            asked   nothing: the step has no check
             decide  reprise resume 7f3c --rerun install             undo it, whether or not it completed
                     reprise resume 7f3c --accept install            accept it as done, and undo it
         """)
@@ -361,7 +361,7 @@ import Testing
     story.tell(.runEnded(.succeeded))
     #expect(
       closing(story).lines(ended: .succeeded).golden
-        == "✓ Looks · run 7f3c done in 8.6s (4.1s this time): 2 steps on 1 host")
+        == "✓ Looks · run 7f3c done in 8.6s (4.1s since resuming): 2 steps on 1 host")
   }
 
   @Test func tellsWhoIsAskedWhatAndHowToAnswer() throws {

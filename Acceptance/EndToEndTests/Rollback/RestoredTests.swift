@@ -86,7 +86,7 @@ struct RestoredTests {
       #"step tune { write "HERE/conf" { content "new" } }"#,
       """
       echo old > conf; ends 0 run work; echo mine >> conf; ends 75 rollback work --yes
-      ends 0 resume --accept tune; grep 'is partly rolled back' said; grep 'tune .*left as they are' said; grep new conf
+      ends 0 resume --accept tune; grep 'is partly rolled back' said; grep 'tune .*were not restored' said; grep new conf
       """)
   }
 

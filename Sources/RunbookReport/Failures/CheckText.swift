@@ -95,7 +95,7 @@ struct CheckText {
       let (line, hasMore) = Printable.firstLine(bytes)
       if !line.isEmpty { return Printable.head(of: line, width: 300) + (hasMore ? " …" : "") }
     }
-    return "nothing was printed"
+    return "no output"
   }
 
   /// `exit status 0, 0.1s, asked 3 times in 10s`

@@ -382,14 +382,15 @@ package struct ClosingText {
     return hosts.count == 1 ? ". Once it is reachable:  " : ". Once they are reachable:  "
   }
 
-  /// How long it was driven: `2.0s`; of a run that was resumed or rolled back `8.6s (4.1s of it now)`.
+  /// How long it was driven: `2.0s`; of a run that was resumed `8.6s (4.1s since resuming)`.
   private var length: String {
     let end = state.endedAt ?? state.lastEventAt ?? now
     func since(_ start: Timestamp?, but idle: Int = 0) -> String {
       DurationText.of(max(0, end.milliseconds - (start ?? now).milliseconds - idle))
     }
     let whole = since(state.startedAt ?? state.owner.since, but: state.idle)
-    return state.owner.epoch > 1 ? whole + " (\(since(state.owner.since)) this time)" : whole
+    let isResumed = state.owner.epoch > 1 && state.outcome != .rolledBack
+    return isResumed ? whole + " (\(since(state.owner.since)) since resuming)" : whole
   }
 
   /// `Run 7f3c stopped after 2s. When it is mended:  reprise resume 7f3c`; the command on a line of
@@ -399,6 +400,7 @@ package struct ClosingText {
   }
 
   private func withMainCommand(_ line: Line) -> [Line] {
-    situation.next.main.map { line.ending(with: commands.text(of: $0, state)) } ?? [line]
+    // Starting again is an offer, which must not read as part of the verdict.
+    situation.next.main.map { line.ending(with: commands.text(of: $0, state), onOwnLine: state.outcome == .rolledBack) } ?? [line]
   }
 }

@@ -76,7 +76,7 @@ package struct StillChanged: Sendable {
       )
     case .keptAsChanged:
       return Phrase(
-        english: "its files had changed since, and were left as they are",
+        english: "its files were modified later, so they were not restored",
         french: "ses fichiers avaient changé depuis, et ont été laissés tels quels")
     case .notApplied(let code):
       return Phrase(

@@ -90,9 +90,9 @@ extension Line {
   private static let usualWidth = 80
 
   /// Appends a command to copy, or puts it on a second line if it does not fit.
-  package func ending(with command: String) -> [Line] {
+  package func ending(with command: String, onOwnLine: Bool = false) -> [Line] {
     var line = self
-    if width + Printable.width(command) < Self.usualWidth {
+    if !onOwnLine, width + Printable.width(command) < Self.usualWidth {
       line.append(exact: command, .strong)
       return [line]
     }

@@ -34,7 +34,7 @@ extension ReportWords {
         "Continue une exécution dont la copie est perdue.")
     case .skippedGuard:
       self(
-        "Makes a change without a guard that a limit, a choice of steps or a correction has got around, or without a step before a point of no return.",
+        "Makes a change without a guard that a limit, a choice of steps or a correction has bypassed, or without a step before a point of no return.",
         "Fait un changement sans un garde-fou écarté par une limite, un choix d'étapes ou une correction, ou sans une étape avant un point de non-retour."
       )
     case .shortList:

@@ -89,7 +89,7 @@ package final class AutoDialer: Dialer {
       return memory.said.insert(reason).inserted
     }
     guard isNew else { return }
-    notice("\(host.name) is reached with the system's ssh, because libssh2 can't \(reason)")
+    notice("\(host.name) needs the system's ssh, because libssh2 can't \(reason)")
   }
 }
 

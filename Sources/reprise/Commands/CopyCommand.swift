@@ -60,6 +60,6 @@ struct CopyCommand: Command {
     let target = try await StateLocation.openStore(to, forNewRun: true)
     let copy = try await target.summary(of: run)
     let limit = copy.copiedTo.map { ", but only its copy in \($0) can roll it back" }
-    return "Run \(run) is in \(place) now\(limit ?? ""). "
+    return "Run \(run) is now in \(place)\(limit ?? ""). "
   }
 }

@@ -14,7 +14,7 @@ struct ServeCommand: ServiceCommand {
     discussion: """
       reprise serve                      prints your sign-in link
       reprise invite ada                 the same for somebody else
-      ssh -L 7171:localhost:7171 HOST    from your own machine, when it serves on HOST
+      ssh -L 7171:localhost:7171 HOST    from your own machine, if the server runs on HOST
 
       Each run has a process of its own, so you can stop the server (Ctrl-C) and restart it at any \
       time without affecting runs. A systemd unit needs KillMode=process for that, as the packaged \
