@@ -5,7 +5,7 @@
 # place here, make package makes packages of it; make bench measures reprise against other tools (Python 3.11,
 # the network once); make lab brings up the reported environment (root, Debian 12).
 
-.PHONY: demo try test soak soak-runs fuzz-host release install package bench fuzz lint \
+.PHONY: demo try test soak soak-runs fuzz-host pins release install package bench fuzz lint \
   format commands lab lab-down lab-lint matrix
 
 demo:
@@ -20,6 +20,7 @@ try:
 
 test:
 	.ci/packages build test
+	.ci/pins resolve
 	.ci/lint
 	.ci/build
 	.ci/test
@@ -27,8 +28,14 @@ test:
 # Everything of which make test takes a sample, as a queue: make soak [MINUTES=60] [ONLY=pattern] [JOBS=n].
 soak:
 	.ci/packages build test
+	.ci/pins resolve
 	.ci/build
 	.ci/soak $(if $(MINUTES),--minutes='$(MINUTES)') $(if $(ONLY),--only='$(ONLY)') $(if $(JOBS),--jobs='$(JOBS)')
+
+# Moves every input of the release to its newest version; docs/releasing.md says what to check then.
+pins:
+	.ci/packages build release
+	.ci/pins update
 
 # One file to copy to a machine that has nothing but glibc, with the runbooks of RUNBOOKS in it.
 RUNBOOKS := runbooks

@@ -1,0 +1,63 @@
+"""The release survives what packaging/patches/libssh2.patch guards against. make package runs this.
+
+A development build has the system's libssh2, without the patch.
+"""
+
+import socket
+import subprocess
+
+from faulty_sshd import PRIME, SERVICE_ACCEPT, Handshake, padded, strings
+from served import REPRISE, ServedTest
+
+
+class Patches(ServedTest):
+    def setUp(self):
+        super().setUp()
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            table = f"name\taddress\tport\nh\t127.0.0.1\t{listener.getsockname()[1]}\n"
+            (self.place.runbooks / "hosts.tsv").write_text(table)
+            steps = 'inventory "hosts.tsv"\nhosts all is "h"\nstep s on all { check `true` }'
+            self.place.write("r", steps)
+            (self.place.directory / "known").touch()
+            words = "run r --transport libssh2 --known-hosts known --reconnect-for 1s".split()
+            streams = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+            self.client = self.place.spawn(REPRISE, *words, **streams)
+            listener.settimeout(60)
+            connection = listener.accept()[0]
+        self.addCleanup(connection.close)
+        connection.settimeout(60)
+        self.server = Handshake(connection)
+
+    def refusal(self):
+        self.assertEqual(self.client.wait(timeout=120), 69)
+        return self.client.stdout.read()
+
+    def test_a_correct_handshake_gets_as_far_as_the_host_key(self):
+        self.server.offer()
+        self.assertTrue(self.server.exchange())
+        self.server.finish(padded(SERVICE_ACCEPT + strings(b"ssh-userauth"), header=0))
+        self.assertIn("SHA256:", self.refusal())
+
+    def test_a_short_chacha20_packet(self):
+        self.server.offer()
+        self.assertTrue(self.server.exchange())
+        self.server.finish(bytes(3))
+        self.assertNotIn("SHA256:", self.refusal())
+
+    def test_a_service_name_that_lies_in_the_padding(self):
+        self.server.offer()
+        self.assertTrue(self.server.exchange())
+        self.server.finish(bytes([18]) + SERVICE_ACCEPT + strings(b"ssh-userauth") + bytes(6))
+        self.assertNotIn("SHA256:", self.refusal())
+
+    def test_a_public_value_of_one(self):
+        self.server.offer()
+        self.assertFalse(self.server.exchange(exponent=0))
+
+    def test_a_public_value_beyond_the_prime(self):
+        self.server.offer()
+        self.assertFalse(self.server.exchange(excess=PRIME))
+
+    def test_an_extension_as_the_method_of_key_exchange(self):
+        self.server.offer(b"ext-info-c")
+        self.assertNotIn("SHA256:", self.refusal())
