@@ -31,7 +31,7 @@ restart("systemctl restart reprise-serve reprise-standby")
 restart("dpkg -i /mnt/*.deb")
 
 # The site's policy forbids packages to touch one of the services.
-POLICY.write_text('#!/bin/sh\ncase $* in *reprise-serve*) exit 101 ;; esac\n')
+POLICY.write_text("#!/bin/sh\ncase $* in *reprise-serve*) exit 101 ;; esac\n")
 POLICY.chmod(0o755)
 server, standby = process("serve"), process("standby")
 shell("dpkg -i /mnt/*.deb")

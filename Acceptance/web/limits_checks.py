@@ -89,6 +89,12 @@ CHECKS = {
     "Stored output of an action, per stream": [
         Literal("DrivingOptions.swift", 'outputLimit: String = "#M"', lambda mib: mib << 20)
     ],
+    "A check without `within`, or the `from` code of an output": [
+        Literal("ExchangeBuilder.swift", "defaultLimit = #", lambda ms: ms // 1000)
+    ],
+    "Checksumming a file for a transfer": [
+        Literal("ExchangeBuilder.swift", "checksumLimit = #", lambda ms: ms // 1000)
+    ],
     "Output that `says` searches": [command.searched_output],
     "Free space for state on a host": [Constant("TaskState.swift", "leastFree")],
     "Concurrent SSH logins": [
