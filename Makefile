@@ -10,6 +10,7 @@
 
 demo:
 	.ci/packages build
+	.ci/pins resolve
 	.ci/build program
 	@if lab/check; then lab/demo .build/debug/reprise $(KEEP); \
 	else docs/demo .build/debug/reprise; fi

@@ -28,11 +28,13 @@ def resolved() -> dict[str, str]:
     try:
         pins = json.loads(RESOLVED.read_bytes())["pins"]
         return {pin["location"]: pin["state"]["version"] for pin in pins}
-    except (FileNotFoundError, ValueError, KeyError):
+    except (FileNotFoundError, ValueError, KeyError, TypeError):
         return {}
 
 
 def revision(repository: str, version: str) -> str:
+    if not re.fullmatch(r"\d+\.\d+\.\d+", str(version)):
+        raise PinError(f"{repository} needs an exact version, not {version}")
     # An annotated tag is followed by the commit that it points to.
     tags = [f"refs/tags/{v}{version}{commit}" for v in ("", "v") for commit in ("", "^{}")]
     lines = output_of("git", "ls-remote", "--", repository, *tags).splitlines()

@@ -3,11 +3,14 @@
 A development build has the system's libssh2, without the patch.
 """
 
+import resource
 import socket
 import subprocess
 
-from faulty_sshd import PRIME, SERVICE_ACCEPT, Handshake, padded, strings
+from faulty_sshd import KEXDH_REPLY, PRIME, SERVICE_ACCEPT, Handshake, mpint, padded, strings
 from served import REPRISE, ServedTest
+
+ACCEPTED = SERVICE_ACCEPT + strings(b"ssh-userauth")
 
 
 class Patches(ServedTest):
@@ -22,6 +25,8 @@ class Patches(ServedTest):
             words = "run r --transport libssh2 --known-hosts known --reconnect-for 1s".split()
             streams = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
             self.client = self.place.spawn(REPRISE, *words, **streams)
+            # Without the patch it may spin, and allocate without end.
+            resource.prlimit(self.client.pid, resource.RLIMIT_CPU, (10, 10))
             listener.settimeout(60)
             connection = listener.accept()[0]
         self.addCleanup(connection.close)
@@ -35,7 +40,7 @@ class Patches(ServedTest):
     def test_a_correct_handshake_gets_as_far_as_the_host_key(self):
         self.server.offer()
         self.assertTrue(self.server.exchange())
-        self.server.finish(padded(SERVICE_ACCEPT + strings(b"ssh-userauth"), header=0))
+        self.server.finish(padded(ACCEPTED, header=0))
         self.assertIn("SHA256:", self.refusal())
 
     def test_a_short_chacha20_packet(self):
@@ -47,8 +52,27 @@ class Patches(ServedTest):
     def test_a_service_name_that_lies_in_the_padding(self):
         self.server.offer()
         self.assertTrue(self.server.exchange())
-        self.server.finish(bytes([18]) + SERVICE_ACCEPT + strings(b"ssh-userauth") + bytes(6))
+        self.server.finish(bytes([18]) + ACCEPTED + bytes(6))
         self.assertNotIn("SHA256:", self.refusal())
+
+    def test_a_wrong_poly1305_tag(self):
+        self.server.offer()
+        self.assertTrue(self.server.exchange())
+        self.server.finish(padded(ACCEPTED, header=0), tag=bytes(16))
+        self.assertNotIn("SHA256:", self.refusal())
+
+    def test_more_padding_than_packet(self):
+        self.server.offer(cipher=b"aes256-ctr")
+        self.assertTrue(self.server.exchange())
+        self.server.finish_with_aes(bytes([255]) + ACCEPTED + bytes(14))
+        self.assertNotIn("SHA256:", self.refusal())
+
+    def test_a_group_smaller_than_requested(self):
+        self.server.offer(b"diffie-hellman-group-exchange-sha256")
+        self.server.receive()
+        # In a group exchange, messages 31 and 32 are the group and the client's public value.
+        self.server.send(KEXDH_REPLY + mpint(2**521 - 1) + mpint(2))
+        self.assertNotEqual(self.server.receive()[:1], bytes([32]))
 
     def test_a_public_value_of_one(self):
         self.server.offer()

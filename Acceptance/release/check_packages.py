@@ -36,7 +36,7 @@ def test_every_component_is_listed_with_its_notice(kind):
         assert listed.get(Path(repository).stem, version) == version
     for name, version in listed.items():
         assert f"\n{name} {version} (" in notices
-    for holder in ("Fedor Indutny", "Daniel Stenberg", "John MacFarlane", "OpenSSL Project"):
+    for holder in ("Indutny", "Stenberg", "Damien Miller", "MacFarlane", "OpenSSL Project"):
         assert holder in notices
 
 

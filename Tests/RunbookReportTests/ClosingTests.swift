@@ -201,7 +201,7 @@ import Testing
         Run 7f3c stopped during rollback after 2.0s: one task is in doubt.
         ! install on web-1: unknown whether it completed
             known   started 22:13:20, web-1 rebooted while it ran, no output
-            asked   nothing: the step has no check
+            asked   the step has no check to verify it
             decide  reprise resume 7f3c --rerun install             undo it, whether or not it completed
                     reprise resume 7f3c --accept install            accept it as done, and undo it
         """)

@@ -83,3 +83,5 @@ def test_a_swift_package_stays_at_its_version(tmp_path, monkeypatch, tag):
     assert written["state"]["revision"] == shell("git rev-parse HEAD~", tmp_path)
     with pytest.raises(pins.PinError, match="has no version 2.0.0"):
         swift.resolve({str(tmp_path): "2.0.0"})
+    with pytest.raises(pins.PinError, match="needs an exact version"):
+        swift.resolve({str(tmp_path): "1.*"})

@@ -134,7 +134,7 @@ package struct DoubtText {
     guard let answer = task.lastAnswers.last(where: { $0.stage == .check && $0.answer != .holds }),
       answer.index < step.checks.count
     else {
-      return step.checks.isEmpty ? "nothing: the step has no check" : unknownOutput(task, step)
+      return step.checks.isEmpty ? "the step has no check to verify it" : unknownOutput(task, step)
     }
     let text = step.checks[answer.index].text.filter { $0 != "`" }
     return "its check (\(text)): "
