@@ -16,15 +16,21 @@ ACCEPTED = SERVICE_ACCEPT + strings(b"ssh-userauth")
 class Patches(ServedTest):
     def setUp(self):
         super().setUp()
+        # Reprise asks ssh which algorithms are allowed, and its defaults may lack these.
+        methods = "diffie-hellman-group14-sha256,diffie-hellman-group-exchange-sha256"
+        ssh = self.place.directory / "ssh"
+        ssh.write_text(f'#!/bin/sh\nexec /usr/bin/ssh -F none -o KexAlgorithms={methods} "$@"\n')
+        ssh.chmod(0o755)
+        self.place.environment["PATH"] = f"{ssh.parent}:{self.place.environment['PATH']}"
         with socket.create_server(("127.0.0.1", 0)) as listener:
             table = f"name\taddress\tport\nh\t127.0.0.1\t{listener.getsockname()[1]}\n"
             (self.place.runbooks / "hosts.tsv").write_text(table)
             steps = 'inventory "hosts.tsv"\nhosts all is "h"\nstep s on all { check `true` }'
             self.place.write("r", steps)
             (self.place.directory / "known").touch()
-            words = "run r --transport libssh2 --known-hosts known --reconnect-for 1s".split()
+            words = "run r --transport libssh2 --known-hosts known".split()
             streams = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
-            self.client = self.place.spawn(REPRISE, *words, **streams)
+            self.client = self.place.spawn(REPRISE, *words, "--reconnect-for=1s", **streams)
             # Without the patch it may spin, and allocate without end.
             resource.prlimit(self.client.pid, resource.RLIMIT_CPU, (10, 10))
             listener.settimeout(60)

@@ -46,7 +46,9 @@ class Handshake:
         lists = strings(method, b"ssh-ed25519") + b"".join(strings(x, x) for x in each_way)
         offer = KEXINIT + bytes(16) + lists + bytes(5)
         self.send(offer)
-        self.opening = strings(self.stream.readline().strip(), BANNER, self.receive(), offer)
+        their_banner, their_offer = self.stream.readline().strip(), self.receive()
+        assert method in their_offer and cipher in their_offer
+        self.opening = strings(their_banner, BANNER, their_offer, offer)
 
     def exchange(self, exponent=3**100, excess=0):
         """Whether the client accepts the public value 2 ** exponent + excess."""
