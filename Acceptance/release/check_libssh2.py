@@ -3,25 +3,59 @@
 A development build has the system's libssh2, without the patch.
 """
 
+import random
 import resource
 import socket
 import subprocess
 
 from faulty_sshd import KEXDH_REPLY, PRIME, SERVICE_ACCEPT, Handshake, mpint, padded, strings
+from peers import Host
 from served import REPRISE, ServedTest
 
 ACCEPTED = SERVICE_ACCEPT + strings(b"ssh-userauth")
+GROUP14, GROUP_EXCHANGE = "diffie-hellman-group14-sha256", "diffie-hellman-group-exchange-sha256"
+METHODS = f"{GROUP14},{GROUP_EXCHANGE}"
 
 
-class Patches(ServedTest):
+class WithDiffieHellman(ServedTest):
     def setUp(self):
         super().setUp()
         # Reprise asks ssh which algorithms are allowed, and its defaults may lack these.
-        methods = "diffie-hellman-group14-sha256,diffie-hellman-group-exchange-sha256"
         ssh = self.place.directory / "ssh"
-        ssh.write_text(f'#!/bin/sh\nexec /usr/bin/ssh -F none -o KexAlgorithms={methods} "$@"\n')
+        ssh.write_text(f'#!/bin/sh\nexec /usr/bin/ssh -F none -o KexAlgorithms={METHODS} "$@"\n')
         ssh.chmod(0o755)
         self.place.environment["PATH"] = f"{ssh.parent}:{self.place.environment['PATH']}"
+
+
+class RealServer(WithDiffieHellman):
+    """The patched code still serves, also across new keys in mid-transfer."""
+
+    def upload(self, *settings):
+        host = Host(self.place, "h", settings=("RekeyLimit=4M", *settings))
+        content = random.Random(1).randbytes(30 << 20)
+        (self.place.runbooks / "file").write_bytes(content)
+        target = self.place.directory / "copy"
+        step = f'step s on all {{ upload "file" to "{target}" }}'
+        self.place.write("r", f'inventory "hosts.ini"\nhosts all is "h"\n{step}')
+        login = ["--transport=libssh2", "--known-hosts=known", f"--identity={host.key}"]
+        said = self.place.reprise("run", "r", *login, warnings=True)
+        self.assertTrue(target.read_bytes() == content)
+        self.assertNotIn("connect", said)
+
+    def test_chacha20(self):
+        self.upload("Ciphers=chacha20-poly1305@openssh.com", f"KexAlgorithms={GROUP14}")
+
+    def test_gcm_with_a_group_exchange(self):
+        self.upload("Ciphers=aes256-gcm@openssh.com", f"KexAlgorithms={GROUP_EXCHANGE}")
+
+    def test_encrypt_then_mac(self):
+        mac = "MACs=hmac-sha2-256-etm@openssh.com"
+        self.upload("Ciphers=aes256-ctr", mac, f"KexAlgorithms={GROUP14}")
+
+
+class FaultyServer(WithDiffieHellman):
+    def setUp(self):
+        super().setUp()
         with socket.create_server(("127.0.0.1", 0)) as listener:
             table = f"name\taddress\tport\nh\t127.0.0.1\t{listener.getsockname()[1]}\n"
             (self.place.runbooks / "hosts.tsv").write_text(table)
@@ -74,7 +108,7 @@ class Patches(ServedTest):
         self.assertNotIn("SHA256:", self.refusal())
 
     def test_a_group_smaller_than_requested(self):
-        self.server.offer(b"diffie-hellman-group-exchange-sha256")
+        self.server.offer(GROUP_EXCHANGE.encode())
         self.server.receive()
         # In a group exchange, messages 31 and 32 are the group and the client's public value.
         self.server.send(KEXDH_REPLY + mpint(2**521 - 1) + mpint(2))

@@ -13,8 +13,8 @@ from served import eventually, free_port, is_listening
 
 
 class Host:
-    def __init__(self, place, name, variables=""):
-        self.variables = variables
+    def __init__(self, place, name, variables="", settings=()):
+        self.variables, self.settings = variables, settings
         self.place, self.name, self.port = place, name, free_port()
         self.key = place.directory / "key"
         if not self.key.exists():
@@ -36,6 +36,7 @@ class Host:
             f"SetEnv=HOME={home} XDG_STATE_HOME={home}/remote {self.variables}",
             "StrictModes=no",
             "PidFile=none",
+            *self.settings,
         )
         self.sshd = self.place.spawn(
             "/usr/sbin/sshd", "-Df/dev/null", *(f"-o{s}" for s in settings)

@@ -15,7 +15,7 @@ RUNBOOK = """runbook job {
     run `echo slow >>~/$name.ran; echo before; until [ -e ~/$name.go ]; do sleep 0.1; done; echo after`
     no rollback "a test"
   }
-  step go { when asks confirm "Continue?" }
+  step go when asks { confirm "Continue?" }
   step ready { check `test ! -e ~/$name.broken` }
   step last { run `echo last >>~/$name.ran` no rollback "a test" }
 }"""
@@ -50,7 +50,7 @@ for name, state in STATES.items():
     events[name] = ada.items(f"/runs/{runs[name]['run']}/events")
 
 # apt refuses a package that does not sort after the installed one.
-restart("apt-get install --yes --no-download --no-install-recommends /mnt/*.deb")
+restart("apt-get install --yes --no-install-recommends /mnt/*.deb")
 assert reprise("--version") != previous
 assert shell(f"/proc/{process('serve')}/exe --version") == reprise("--version")
 assert "at-most = 2" in Path("/etc/reprise/reprise.conf").read_text()
