@@ -8,7 +8,16 @@ import resource
 import socket
 import subprocess
 
-from faulty_sshd import KEXDH_REPLY, PRIME, SERVICE_ACCEPT, Handshake, mpint, padded, strings
+from faulty_sshd import (
+    KEXDH_REPLY,
+    NEWKEYS,
+    PRIME,
+    SERVICE_ACCEPT,
+    Handshake,
+    mpint,
+    padded,
+    strings,
+)
 from peers import Host
 from served import REPRISE, ServedTest
 
@@ -106,6 +115,14 @@ class FaultyServer(WithDiffieHellman):
         self.assertTrue(self.server.exchange())
         self.server.finish_with_aes(bytes([255]) + ACCEPTED + bytes(14))
         self.assertNotIn("SHA256:", self.refusal())
+
+    def test_a_length_that_overflows(self):
+        self.server.offer(cipher=b"aes256-ctr")
+        self.assertTrue(self.server.exchange())
+        self.server.send(NEWKEYS)
+        self.server.connection.sendall(bytes.fromhex("fffffff0") + bytes(64))
+        # LIBSSH2_ERROR_OUT_OF_BOUNDARY, and not a wrong MAC over memory outside the packet.
+        self.assertIn("(-41)", self.refusal())
 
     def test_a_group_smaller_than_requested(self):
         self.server.offer(GROUP_EXCHANGE.encode())
