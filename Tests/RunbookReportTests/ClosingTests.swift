@@ -95,8 +95,10 @@ import Testing
   }
 
   @Test func saysNothingAgainOfWhatFailedBefore() {
+    var story = rolledBack(isLater: true)
+    story.tell(.runEnded(.rolledBack))
     #expect(
-      closing(rolledBack(isLater: true)).lines(ended: .rolledBack).golden == """
+      closing(story).lines(ended: .rolledBack).golden == """
         Run 7f3c failed after 6.0s; everything it changed is rolled back. To start again:
           reprise run test
         """)
