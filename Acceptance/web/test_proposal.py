@@ -3,7 +3,7 @@
 import hashlib
 import re
 
-from served import ServedTest
+from served import ServedTest, eventually
 
 
 def asking(run):
@@ -36,7 +36,8 @@ class Proposal(ServedTest):
         run = bob.wait(first, lambda now: asking(now) and now["proposal"]["edits"])
         self.assertEqual(run["proposal"]["inputs"], {"amount": "90000"})
         self.assertEqual(run["proposal"]["authors"], ["ada", "bob"])
-        self.assertIn("amount, by bob@", eve.send("GET", f"/run/{run['run']}").text)
+        # Pages share a cache, which may be a moment behind the API.
+        eventually(lambda: "amount, by bob@" in eve.send("GET", f"/run/{run['run']}").text)
         yes = {"task": "go", "answer": "yes"}
         self.assertEqual(bob.decide(run, "answer", 403, **yes)["error"], "notApprover")
         self.assertEqual(eve.decide(first, "answer", 409, **yes)["error"], "stale")
