@@ -7,6 +7,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 FILE = ROOT / "packaging/pins.json"
+TIMEOUT = 1800
 
 
 class PinError(Exception):
@@ -64,7 +65,11 @@ class Pins:
 
 
 def output_of(*command: object) -> str:
-    done = subprocess.run(list(map(str, command)), cwd=ROOT, capture_output=True, text=True)
+    words = list(map(str, command))
+    try:
+        done = subprocess.run(words, cwd=ROOT, capture_output=True, text=True, timeout=TIMEOUT)
+    except subprocess.TimeoutExpired as error:
+        raise PinError(f"{command[0]} did not finish in {TIMEOUT} seconds") from error
     if done.returncode != 0:
         raise PinError(f"{command[0]} failed:\n{done.stderr or done.stdout}".rstrip())
     return done.stdout

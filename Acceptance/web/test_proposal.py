@@ -37,7 +37,7 @@ class Proposal(ServedTest):
         self.assertEqual(run["proposal"]["inputs"], {"amount": "90000"})
         self.assertEqual(run["proposal"]["authors"], ["ada", "bob"])
         # Pages share a cache, which may be a moment behind the API.
-        eventually(lambda: "amount, by bob@" in eve.send("GET", f"/run/{run['run']}").text)
+        eventually(lambda: "amount, by bob@" in eve.send("GET", f"/run/{run['run']}").text, 5)
         yes = {"task": "go", "answer": "yes"}
         self.assertEqual(bob.decide(run, "answer", 403, **yes)["error"], "notApprover")
         self.assertEqual(eve.decide(first, "answer", 409, **yes)["error"], "stale")

@@ -85,3 +85,15 @@ def test_a_swift_package_stays_at_its_version(tmp_path, monkeypatch, tag):
         swift.resolve({str(tmp_path): "2.0.0"})
     with pytest.raises(pins.PinError, match="needs an exact version"):
         swift.resolve({str(tmp_path): "1.*"})
+
+
+def test_a_command_that_hangs_is_ended(monkeypatch):
+    monkeypatch.setattr(pins, "TIMEOUT", 0.1)
+    with pytest.raises(pins.PinError, match="did not finish"):
+        pins.output_of("sleep", "60")
+
+
+def test_doctor_knows_when_the_pinned_openssl_loses_support():
+    [line] = (pin.line for pin in pins.Pins.read().libraries if pin.name == "openssl")
+    dates = (pins.ROOT / "Sources/RunbookApp/Doctor/OpenSSLSupport.swift").read_text()
+    assert f'"{line.rstrip(".")}": "20' in dates

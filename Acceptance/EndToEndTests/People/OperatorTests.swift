@@ -58,7 +58,7 @@ struct OperatorTests {
       #expect(wrong.status == 64 && wrong.errorText.contains("did you mean `last`?"))
       let planned = try await site.reprise("plan", "work", "--limit", "h1")
       let told = "Only on h1: 1 of the 2 hosts of all, none of last"
-      #expect(planned.text.contains(told) && !planned.text.contains(/\bh2\b/), "\(planned.text)")
+      #expect(planned.text.contains(told) && !planned.text.contains(/\bh2\b/.wordBoundaryKind(.simple)), "\(planned.text)")
       let ran = try await site.reprise("run", "work", "--limit", "h1")
       #expect(ran.status == 0 && ran.text.contains(told), "\(ran.text) \(ran.errorText)")
       #expect(site.marks == ["both.h1"])

@@ -20,7 +20,7 @@ import Testing
       #expect(
         shown.text.contains("ok ^[[2J") && shown.text.contains("is ********"),
         "\(command): \(shown.text)")
-      #expect(!shown.text.contains("0;32m"))
+      #expect(!shown.text.contains(/32m(?!s)/))
     }
     #expect(try await place.reprise("logs", "r", "a").text.hasPrefix("\u{1B}[0;32mok"))
   }

@@ -85,7 +85,7 @@ struct StreamsTests {
     let differing = expected.keys.filter { printed[$0] != expected[$0] }
     #expect(differing == [])
     let one = try await place.reprise("logs", "hello", "binary", "--json").text
-    #expect(one.split(separator: "\n").count == 2 && !one.contains(#""say""#), "\(one)")
+    #expect(one.split(separator: "\n").count == 2 && !one.contains(/[^0-9a-z]say[^0-9a-z]/), "\(one)")
   }
 
   @Test func writesNoEscapeSequencesIntoAPipe() async throws {
