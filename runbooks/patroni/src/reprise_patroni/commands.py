@@ -27,6 +27,11 @@ class Program(NamedTuple):
     name: str
     # For each call, the names of the commands.
     calls: tuple[tuple[str, str], ...]
+    # Further classes that take the same context.
+    parts: tuple[Program, ...] = ()
+
+    def part_with(self, command: str) -> Program:
+        return next((part for part in self.parts if part.call_of(command)), self)
 
     def call_of(self, command: str) -> str | None:
         return next((call for call, names in self.calls if command in names.split()), None)
@@ -41,9 +46,12 @@ PAUSING = (
     ("RESUME on PgBouncer's console", "release_pools"),
     ("the watcher's socket", "watched released"),
 )
-REPLACING = (
+PLANNING = (
     ("GET /cluster, the catalogs, the installed programs and pgbackrest info", "survey"),
-    (EARLIER, "agree describe files"),
+    (EARLIER, "agree describe"),
+)
+REPLACING = (
+    (EARLIER, "files"),
     (PATCH, "pause release resume"),
     (CONFIG, "resumed"),
     (CLUSTER, "unchanged"),
@@ -56,6 +64,28 @@ REPLACING = (
     (STATUS, "revived leads healthy"),
     ("SELECT pg_switch_wal(), then pg_ls_archive_statusdir()", "archives"),
     ("pgbackrest --type=full backup", "backup"),
+)
+UPGRADE_PLAN = Program(
+    "replacement.upgrade_plan",
+    "UpgradePlan",
+    (
+        *PLANNING,
+        ("the member's configuration files", "edited"),
+        (
+            "pg_prepared_xacts, pg_replication_slots and pg_subscription",
+            "check_logical_replication",
+        ),
+    ),
+)
+AFTERCARE = Program(
+    "replacement.aftercare",
+    "Aftercare",
+    (
+        ("SELECT datname FROM pg_database", "databases"),
+        ("REINDEX INDEX", "reindex"),
+        ("ALTER EXTENSION … UPDATE", "update_extensions"),
+        ("vacuumdb --analyze-only", "estimate analyze"),
+    ),
 )
 PROGRAMS = {
     "survey": Program("rollout.survey", "Survey", ((CLUSTER, "identify"), (EARLIER, "leader"))),
@@ -153,23 +183,16 @@ PROGRAMS = {
             *REPLACING,
             ("initdb, and pg_upgrade on a copy of the schema", "prepare"),
             (FILES, "copy_ahead"),
-            ("the member's configuration files", "edited"),
-            (
-                "pg_prepared_xacts, pg_replication_slots and pg_subscription",
-                "check_logical_replication",
-            ),
             ("pg_upgrade --link", "convert"),
             ("pgbackrest stanza-upgrade", "upgrade_stanza restore_stanza"),
-            ("SELECT datname FROM pg_database", "databases"),
-            ("REINDEX INDEX", "reindex"),
-            ("ALTER EXTENSION … UPDATE", "update_extensions"),
-            ("vacuumdb --analyze-only", "estimate analyze"),
         ),
+        parts=(UPGRADE_PLAN, AFTERCARE),
     ),
     "restore": Program(
         "replacement.restoring",
         "Restore",
         (
+            *PLANNING,
             *REPLACING,
             ("pgbackrest restore, then recovery on a private server", "recover"),
             (EARLIER, "name all_halted"),

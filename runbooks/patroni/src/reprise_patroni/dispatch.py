@@ -37,7 +37,8 @@ def execute(name: str, config: str, context: str, command: str, *arguments: str)
         name, context = (
             (context, "") if context in PROGRAMS else (json.loads(context)["kind"], context)
         )
-    program, command = PROGRAMS[name], command.replace("-", "_")
+    command = command.replace("-", "_")
+    program = PROGRAMS[name].part_with(command)
     if (call := program.call_of(command)) is None:
         print(f"{name} has no command {command}", file=sys.stderr)
         return 2

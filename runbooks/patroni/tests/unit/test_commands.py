@@ -13,8 +13,9 @@ HOME = Path(__file__).resolve().parents[2]
 
 @pytest.mark.parametrize("program", PROGRAMS.values(), ids=list(PROGRAMS))
 def test_each_command_is_a_method(program):
-    kind = getattr(importlib.import_module("reprise_patroni." + program.module), program.name)
-    assert not {name for _, names in program.calls for name in names.split()} - set(dir(kind))
+    for part in (program, *program.parts):
+        kind = getattr(importlib.import_module("reprise_patroni." + part.module), part.name)
+        assert not {name for _, names in part.calls for name in names.split()} - set(dir(kind))
 
 
 def test_each_call_is_in_the_table():
@@ -32,7 +33,8 @@ def test_each_call_is_in_the_table():
         ]
     assert len(calls) > 100
     for names, command in calls:
-        assert any(PROGRAMS[name].call_of(command.replace("-", "_")) for name in names), (
+        method = command.replace("-", "_")
+        assert any(PROGRAMS[name].part_with(method).call_of(method) for name in names), (
             names,
             command,
         )

@@ -12,16 +12,18 @@ from reprise_patroni.postgres import backrest, carry, handover, places, swap
 from reprise_patroni.postgres.server import control_data, private_server, stop_server
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.replacement import question
-from reprise_patroni.replacement.aftercare import Aftercare
 from reprise_patroni.replacement.in_place import InPlace, handover_file
-from reprise_patroni.replacement.rehearsal import Rehearsal
-from reprise_patroni.replacement.upgrade_plan import UpgradePlan
+from reprise_patroni.replacement.new_version import NewVersion
 from reprise_patroni.system import insist, read, run, write
 
 STANZA_SECONDS = 10
 
 
-class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
+class Upgrade(InPlace):
+    @property
+    def _new_version(self) -> NewVersion:
+        return NewVersion(self.member, self.plan, self._parameters)
+
     @property
     def _unused_mark(self) -> str:
         """pg_upgrade can't continue in a cluster that it has begun to fill."""
@@ -30,7 +32,7 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
     def _create_cluster(self) -> None:
         swap.stage(self.places)
         wal = [f"--waldir={one.staged}" for one in self.places if one.kind == "wal"]
-        self._initdb(self.plan.new_bin, self.data.staged, [*wal, *self.plan.initdb])
+        self._new_version.initdb(self.plan.new_bin, self.data.staged, [*wal, *self.plan.initdb])
 
     def prepare(self) -> str:
         """Creates the new cluster and tries everything on it. The primary returns what it measured."""
@@ -42,15 +44,15 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
                 carry.copy_configuration(old, new, self.plan.renamed)
         with tempfile.TemporaryDirectory() as trial:
             self._carry_configuration(self.data.present, trial)
-        self._try_libraries()
-        self._try_backrest()
+        self._new_version.try_libraries()
+        self._new_version.try_backrest()
         if not self.is_primary:
             swap.discard(self.places)
             return ""
         self.archives()
-        if self._has_socket():
-            self._pg_upgrade(self.data.present, self.data.staged, "--check")
-        seconds, errors = self._rehearse()
+        if self._new_version.has_socket():
+            self._new_version.pg_upgrade(self.data.present, self.data.staged, "--check")
+        seconds, errors = self._new_version.rehearse()
         write(self._unused_mark, "")
         took = (
             f"{math.ceil(seconds)} s of outage and one restart, as measured on a copy of the schema"
@@ -85,7 +87,7 @@ class Upgrade(UpgradePlan, Rehearsal, Aftercare, InPlace):
             self._create_cluster()
             self._identify(self._system(self.data.staged))
         checkpoint = self._last_checkpoint()
-        self._pg_upgrade(self.data.aside, self.data.staged)
+        self._new_version.pg_upgrade(self.data.aside, self.data.staged)
         self._pack(checkpoint)
 
     def _last_checkpoint(self) -> str:

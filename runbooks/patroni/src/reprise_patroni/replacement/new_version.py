@@ -1,4 +1,4 @@
-"""Tries the new version while the old one serves."""
+"""Runs the new version's programs: as trials while the old one serves, and for the upgrade."""
 
 from __future__ import annotations
 
@@ -6,11 +6,13 @@ import os
 import re
 import tempfile
 import time
+from collections.abc import Callable
 
+from reprise_patroni.access.member import Member
 from reprise_patroni.postgres import places
 from reprise_patroni.postgres.server import JOBS, private_options, private_server
 from reprise_patroni.refusal import Refusal, require
-from reprise_patroni.replacement.base import Replacement
+from reprise_patroni.replacement.plan import Plan
 from reprise_patroni.system import attempt, read, run, tail
 
 DUMP = """--schema-only --no-tablespaces --no-subscriptions --no-role-passwords --no-password
@@ -28,13 +30,20 @@ def explain(printed: str, home: str) -> str:
     return "\n".join([tail(printed, 12), *causes])
 
 
-class Rehearsal(Replacement):
-    def _initdb(self, bin_dir: str, directory: str, options: list[str]) -> None:
+class NewVersion:
+    def __init__(
+        self, member: Member, plan: Plan, parameters: Callable[[str], dict[str, str]]
+    ) -> None:
+        """`parameters` gives those of a private server, for the programs in a directory."""
+        self.member, self.plan, self.data = member, plan, plan.places[0]
+        self._parameters = parameters
+
+    def initdb(self, bin_dir: str, directory: str, options: list[str]) -> None:
         is_shared = os.stat(self.data.present).st_mode & 0o040
         options = [*options, "--auth=reject", *(["--allow-group-access"] if is_shared else [])]
         run(f"{bin_dir}/initdb", "-D", directory, "-U", self.plan.owner, *options)
 
-    def _rehearse(self) -> tuple[float, list[str]]:
+    def rehearse(self) -> tuple[float, list[str]]:
         """Upgrades a copy of the schema. Returns the seconds that pg_upgrade took, which do not
         depend on the rows, and the errors in making the copy."""
         plan, home = self.plan, self.data.spare
@@ -43,21 +52,21 @@ class Rehearsal(Replacement):
         try:
             login = self.member.environment()
             run(f"{plan.old_bin}/pg_dumpall", *DUMP, "--file", schema, env=login)
-            self._initdb(plan.old_bin, old, [*plan.old_initdb, "--no-sync"])
-            self._initdb(plan.new_bin, new, [*plan.initdb, "--no-sync"])
+            self.initdb(plan.old_bin, old, [*plan.old_initdb, "--no-sync"])
+            self.initdb(plan.new_bin, new, [*plan.initdb, "--no-sync"])
             options = ("--archive_mode=off", "--fsync=off")
             parameters = self._parameters(plan.old_bin)
             with private_server(plan.old_bin, old, parameters, *options) as socket:
                 login.update(PGHOST=socket, PGPORT="5432", PGUSER=plan.owner, PGDATABASE="postgres")
                 said = attempt(f"{plan.old_bin}/psql", "-Xqwf", schema, env=login).stderr
             began = time.monotonic()
-            self._pg_upgrade(old, new)
+            self.pg_upgrade(old, new)
             errors = re.findall(r"ERROR: +(.*)", said)
             return time.monotonic() - began, [e for e in errors if not e.endswith("already exists")]
         finally:
             places.remove(home)
 
-    def _try_libraries(self) -> None:
+    def try_libraries(self) -> None:
         """Those that only work if the server preloads them."""
         new_bin = self.plan.new_bin
         with private_server(
@@ -65,13 +74,13 @@ class Rehearsal(Replacement):
         ):
             pass
 
-    def _has_socket(self) -> bool:
+    def has_socket(self) -> bool:
         """One that pg_upgrade --check can find. It takes a relative directory for a host's name, and
         a container beside the member's lacks the socket."""
         directory = read(f"{self.data.present}/postmaster.pid").split("\n")[4]
         return self.plan.mounts is None and directory.startswith("/")
 
-    def _try_backrest(self) -> None:
+    def try_backrest(self) -> None:
         if not (command := self.plan.backrest):
             return
         with tempfile.TemporaryDirectory() as trial:
@@ -87,10 +96,10 @@ class Rehearsal(Replacement):
             f"this pgBackRest can't archive PostgreSQL {self.plan.version}: update it\n{tail(done.stderr, 3)}",
         )
         # From a container beside the member's, pgBackRest would not find the server's socket.
-        if self.is_primary and self.plan.mounts is None:
+        if self.plan.role == "primary" and self.plan.mounts is None:
             run(*command, "check")
 
-    def _pg_upgrade(self, old: str, new: str, *extra: str) -> None:
+    def pg_upgrade(self, old: str, new: str, *extra: str) -> None:
         plan, environment = self.plan, self.member.environment()
         kept = ("PATH", "HOME", "PGPASSWORD")
         for_old, for_new = (
