@@ -61,21 +61,21 @@ bench:
 
 # A million broken runbooks through the language, and how long compiling takes by size.
 fuzz:
-	swift run -c release fuzz-language
-	swift run -c release bench-language
-
-# With other flags, each of the next two would compile everything again.
-RUN_OPTIMIZED := swift run -c release -debug-info-format none -Xswiftc -enable-testing
+	.ci/build fuzz-language bench-language
+	.build/release/fuzz-language
+	.build/release/bench-language
 
 # Ten million broken conversations with hosts, through the reader of all that hosts say.
 fuzz-host:
-	$(RUN_OPTIMIZED) fuzz-host
+	.ci/build fuzz-host
+	.build/release/fuzz-host
 
 # Generated runbooks in a simulated fleet: 100,000 each that are interrupted, under which the world changes, that are
 # judged by their effects, and whose guards an operator tries.
 # RUNS='changes 5000 1' takes a part: the kind, how many, and the first seed.
 soak-runs:
-	$(RUN_OPTIMIZED) soak-runs $(RUNS)
+	.ci/build soak-runs
+	.build/release/soak-runs $(RUNS)
 
 lint:
 	.ci/lint

@@ -48,7 +48,9 @@ let leftOut: [String] =
 
 func test(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
   .testTarget(
-    name: name, dependencies: dependencies, exclude: exclude + (name == onlyTests ? leftOut : []))
+    name: name, dependencies: dependencies, exclude: exclude + (name == onlyTests ? leftOut : []),
+    // Their time goes into the code that they call, so optimizing them would only slow the build.
+    swiftSettings: [.unsafeFlags(["-Onone"], .when(configuration: .release))])
 }
 
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")

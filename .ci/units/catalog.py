@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from . import discovery
-from .unit import SetupError, Tier, Unit, is_soak
+from .unit import BUILD, SetupError, Tier, Unit, is_soak
 
 MINUTE = 60
 TIMEOUT, LAB_TIMEOUT, SOAK_TIMEOUT = 20 * MINUTE, 60 * MINUTE, 180 * MINUTE
@@ -144,13 +144,13 @@ def node_units(module: discovery.Module) -> Iterator[Unit]:
 
 
 def command_units() -> Iterator[Unit]:
-    def make(name: str, *arguments: str) -> Unit:
-        return Unit(name, ("make", *arguments), SOAK_TIMEOUT, tier=Tier.SOAK_ONLY, is_one_test=True)
+    def unit(name: str, *command: str) -> Unit:
+        return Unit(name, command, SOAK_TIMEOUT, tier=Tier.SOAK_ONLY, is_one_test=True)
 
-    yield make("fuzz-host", "fuzz-host")
+    yield unit("fuzz-host", f"{BUILD}/fuzz-host")
     for first in range(1, SEEDS, SEEDS_PER_UNIT):
         for generator in ("interruptions", "changes", "effects", "guards"):
             name = f"soak-runs/{generator}/{first}-{first + SEEDS_PER_UNIT - 1}"
-            yield make(name, "soak-runs", f"RUNS={generator} {SEEDS_PER_UNIT} {first}")
+            yield unit(name, f"{BUILD}/soak-runs", generator, str(SEEDS_PER_UNIT), str(first))
     # It replaces .build/reprise, which may be the program of the other units.
-    yield replace(make("package", "package"), is_alone=True)
+    yield replace(unit("package", "make", "package"), is_alone=True)

@@ -9,10 +9,10 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from .unit import ROOT, SetupError
+from .unit import BUILD, ROOT, SetupError
 
 BUNDLES = (
-    ".build/debug/reprisePackageTests.xctest",
+    f"{BUILD}/reprisePackageTests.xctest",
     ".build/acceptance/debug/AcceptancePackageTests.xctest",
 )
 SWIFT_TESTING = ("--testing-library", "swift-testing")

@@ -33,7 +33,8 @@ def main() -> int:
     if suite:
         os.environ["REPRISE_TESTS_LEFT_OUT"] = ":".join(unneeded_files(target, suite))
     program = ["program"] if target.name == "WholeProgramTests" else []
-    return build_and_run([*program, target.name], pattern)
+    has_fuzzer = target.name == "RunbookLanguageTests" and suite in ("", "FuzzTests")
+    return build_and_run([*program, *["fuzz-language"] * has_fuzzer, target.name], pattern)
 
 
 def locate(name: str) -> tuple[Path, str]:
@@ -76,4 +77,5 @@ def unneeded_files(target: Path, suite: str) -> list[str]:
 def build_and_run(parts: list[str], pattern: str) -> int:
     if status := subprocess.run([ROOT / ".ci/build", *parts], check=False).returncode:
         return status
+    os.environ["REPRISE_BUILD"] = "debug"
     os.execv(ROOT / ".ci/test", [".ci/test", pattern])

@@ -9,6 +9,8 @@ from enum import IntEnum
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+# Where .ci/build has put the program and the unit tests. make try chooses `debug`.
+BUILD = f".build/{os.environ.get('REPRISE_BUILD') or 'release'}"
 
 
 class SetupError(Exception):
@@ -48,7 +50,7 @@ class Unit:
 
 def prepare_environment() -> None:
     """Sets what every unit inherits, and enters the repository."""
-    program = os.environ.get("REPRISE") or ROOT / ".build/debug/reprise"
+    program = os.environ.get("REPRISE") or ROOT / BUILD / "reprise"
     os.environ["REPRISE"] = os.path.abspath(program)
     os.environ["REPRISE_SEED"] = os.environ.get("REPRISE_SEED") or str(int(time.time()))
     os.environ["NO_COLOR"] = "1"

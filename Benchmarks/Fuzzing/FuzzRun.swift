@@ -56,7 +56,7 @@ package enum FuzzRun {
   private static func fail(_ reason: String) -> Never {
     print(
       "input \(current): \(reason)\n"
-        + "again:  swift run -c release \(program) --seed \(seed) --only \(current)")
+        + "again:  .build/release/\(program) --seed \(seed) --only \(current)")
     exit(1)
   }
 

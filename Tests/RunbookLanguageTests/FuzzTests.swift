@@ -10,7 +10,7 @@ import Testing
       .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
     let count = Sample.isWhole ? 3000 : 500
     let ended = try SpawnedProcess.shell(
-      ".build/debug/fuzz-language --count \(count) --seed \(seed)", in: root.path)
+      ".build/release/fuzz-language --count \(count) --seed \(seed)", in: root.path)
     #expect(ended.status == 0, "\(ended.text)")
     #expect(ended.text.contains("\(count) inputs of"), "\(ended.text)")
   }

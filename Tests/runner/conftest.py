@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
-UNIT_BUNDLE = ".build/debug/reprisePackageTests.xctest"
+UNIT_BUNDLE = ".build/release/reprisePackageTests.xctest"
 ACCEPTANCE_BUNDLE = ".build/acceptance/debug/AcceptancePackageTests.xctest"
 # Each line of BUNDLE.list is a test. The script that plays its suite is suites/SUITE.
 BUNDLE = r"""#!/bin/sh
@@ -35,9 +35,11 @@ class Repository:
         for name in (".ci/test", ".ci/soak", "pytest.ini", "Acceptance/conftest.py"):
             self.write(name, (ROOT / name).read_text())
         self.write(".gitignore", ".build/\nout/\n")
-        self.write(".build/debug/reprise", "a program")
+        self.write(".build/release/reprise", "a program")
         self.write("lab/host", '#!/bin/sh\nexport LAB_HOST="$1"; shift; exec "$@"')
-        self.write("Makefile", "fuzz-host soak-runs package:\n\t@echo $@ $(RUNS) >>out/started\n")
+        self.write("Makefile", "package:\n\t@echo $@ >>out/started\n")
+        for tool in ("fuzz-host", "soak-runs"):
+            self.write(f".build/release/{tool}", f'#!/bin/sh\necho {tool} "$@" >>out/started')
         self.write("out/started", "")
         for bundle in (UNIT_BUNDLE, ACCEPTANCE_BUNDLE):
             self.write(bundle, BUNDLE)

@@ -79,7 +79,7 @@ def test_a_pass_holds_for_the_content_of_the_tree_and_of_the_program(repository)
     assert state() == "not run"
     (repository.root / "new-file").unlink()
     assert state() == "passed"
-    repository.write(".build/debug/reprise", "another program")
+    repository.write(".build/release/reprise", "another program")
     assert state() == "not run"
 
 

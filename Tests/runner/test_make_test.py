@@ -102,7 +102,7 @@ def test_only_a_pattern_passes_over_a_missing_bundle(repository):
 def test_units_get_the_program_and_the_seed(repository):
     repository.suite("M.ATests", 'echo "$REPRISE $REPRISE_SEED" >out/given; pass a')
     seed = re.search(r"REPRISE_SEED=(\d+)", repository.run(".ci/test", "ATests")[1][-2])[1]
-    assert repository.read("given") == f"{repository.root}/.build/debug/reprise {seed}"
+    assert repository.read("given") == f"{repository.root}/.build/release/reprise {seed}"
     repository.run(".ci/test", "ATests", REPRISE=".build/reprise", REPRISE_SEED="7")
     assert repository.read("given") == f"{repository.root}/.build/reprise 7"
 
