@@ -13,6 +13,10 @@ extension RunState {
       }
       let all = armedTasks(of: member.path, in: batch)
       let own = all.filter { $0.target == id.target }
+      // A group that is chosen during the run may have changed since the block was passed.
+      if own.isEmpty, !all.isEmpty, member.coversEveryHost(of: step) {
+        return "\(member.path), which undoes it, has an earlier choice of hosts"
+      }
       for other in own.isEmpty ? all : own {
         guard let task = tasks[other], task.rollbackSkippedBy == nil, task.outcome != .abandoned
         else {
@@ -63,5 +67,11 @@ extension RunState {
         guard values([], other, member) == values([], id, step) else { return false }
         return values(changes, id, step).contains { $0?.type != .duration && !known.contains($0) }
       }
+  }
+}
+
+extension Step {
+  fileprivate func coversEveryHost(of other: Step) -> Bool {
+    group != nil && group == other.group && isOnAnyHost != true && condition == nil
   }
 }
