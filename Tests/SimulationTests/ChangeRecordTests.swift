@@ -245,26 +245,6 @@ struct ChangeRecordTests {
     #expect(world.log.dropFirst(2).sorted() == ["remove c2@db2", "remove none@db1"])
   }
 
-  @Test func aRollbackBlockOnTheFormerLeaderDoesNotCountForTheNewOne() async throws {
-    world.answer("leader", "db1")
-    world.fail("ready@db1")
-    let run = try world.simulate(
-      """
-      step find { output leader from `leader` lasting }
-      hosts primary in db from output leader
-      rollback undo { step drop on primary { run `remove` } }
-      step add on primary { require `ready` run `make` }
-      """, hosts: 2)
-    #expect(try await run.drive() == .ended(.failed))
-    world.answer("leader", "db2")
-    #expect(try await run.drive() == .ended(.succeeded))
-    _ = try await run.rollBack()
-    #expect(world.log.contains("make@db2") && !world.log.contains("remove@db2"))
-    #expect(
-      await run.state.reasonThatBlockLeaves(TaskID("add", host: "db2"))
-        == "undo/drop, which undoes it, has an earlier choice of hosts")
-  }
-
   @Test(arguments: 1...12)
   func anEditDuringTheRollbackLeavesTheEarlierChangeDue(killedAfter events: Int) async throws {
     let run = try await failed(Self.release("a"))

@@ -13,8 +13,7 @@ extension RunState {
       }
       let all = armedTasks(of: member.path, in: batch)
       let own = all.filter { $0.target == id.target }
-      // A group that is chosen during the run may have changed since the block was passed.
-      if own.isEmpty, !all.isEmpty, member.coversEveryHost(of: step) {
+      if own.isEmpty, member.group == step.group, hasJoinedLater(id, than: all, of: member) {
         return "\(member.path), which undoes it, has an earlier choice of hosts"
       }
       for other in own.isEmpty ? all : own {
@@ -42,6 +41,23 @@ extension RunState {
     }
   }
 
+  /// Whether the block's step would act on the task's host, had that been in their group when the block was passed.
+  private func hasJoinedLater(_ id: TaskID, than armed: [TaskID], of member: Step) -> Bool {
+    guard let group = member.group, plan.group(group)?.within != nil, member.isOnAnyHost != true,
+      let place = armed.first?.instance, case .code(let code, _) = member.rollback, code.text != ":"
+    else { return false }
+    if let condition = member.condition,
+      case .success(false) = decide(
+        condition, environment: member.environment, at: place, on: id.host)
+    {
+      return false
+    }
+    // A `when` may have left out this host's batch. Then only a former member proves that the group has changed.
+    let present = Set(names(in: group, at: nil).map(Target.host))
+    return !armed.allSatisfy { present.contains($0.target) }
+      || place.batch.count == member.rollbackBlock.flatMap(index.node(named:)).map(index.batchDepth)
+  }
+
   /// A name that both read, or `as` for their user, and that had another value in the task than in every pass of the block's step.
   private func outdatedName(in other: TaskID, _ member: Step, for id: TaskID, _ step: Step)
     -> String?
@@ -67,11 +83,5 @@ extension RunState {
         guard values([], other, member) == values([], id, step) else { return false }
         return values(changes, id, step).contains { $0?.type != .duration && !known.contains($0) }
       }
-  }
-}
-
-extension Step {
-  fileprivate func coversEveryHost(of other: Step) -> Bool {
-    group != nil && group == other.group && isOnAnyHost != true && condition == nil
   }
 }
