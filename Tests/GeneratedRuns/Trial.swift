@@ -105,7 +105,11 @@ package struct Trial: Sendable {
     if case .world(let fault)? = fault { worldFault = fault }
     if case .fleet(let fault)? = fault { fleetFault = fault }
     let world = SimulatedWorld(runbook, fault: worldFault)
-    let journal = MemoryJournal(fault: journalFault)
+    // A sound journal keeps its state current, which saves a replay after every kill.
+    let journal =
+      journalFault == nil
+      ? MemoryJournal(MemoryJournal.Contents(state: RunState(plan: plan, binding: binding)))
+      : MemoryJournal(fault: journalFault)
     let fleet = SimulatedFleet(
       seed: choices.next(), fault: fleetFault, answer: { world.behave($0.plain, $1) }
     ) {

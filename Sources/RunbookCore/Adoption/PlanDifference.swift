@@ -37,10 +37,13 @@ package struct PlanDifference: Hashable, Sendable {
       .map { (path: $0.path, facets: becomes.of($0)) }
     var gone: [(step: Step, facets: StepFacets.Behaviour)] = []
     for step in before.steps {
-      let facets = was.of(step)
       if let now = after.step(step.path) {
-        compare(step.path, facets, becomes.of(now))
-      } else if let twin = fresh.firstIndex(where: { ($0.facets.worded, $0.facets.raw) == (facets.worded, facets.raw) }) {
+        let (former, present) = was.of(step, and: now, in: becomes)
+        compare(step.path, former, present)
+        continue
+      }
+      let facets = was.of(step)
+      if let twin = fresh.firstIndex(where: { ($0.facets.worded, $0.facets.raw) == (facets.worded, facets.raw) }) {
         renamed.append(Renaming(old: step.path, new: fresh.remove(at: twin).path))
       } else {
         gone.append((step, facets))

@@ -1,13 +1,18 @@
 extension RunState {
   /// Whether the step does the same as the one that it replaces, apart from its checks and those of its rollback.
   func changesOnlyChecks(of path: StepPath, from old: StepPath, in before: RunState) -> Bool {
-    behaviourWithoutChecks(of: path) == before.behaviourWithoutChecks(of: old)
+    let (step, former) = (stepWithoutChecks(path), before.stepWithoutChecks(old))
+    guard let step, let former else { return step == former }
+    let (was, becomes) = before.facets.of(former, and: step, in: facets)
+    return was == becomes
   }
 
-  private func behaviourWithoutChecks(of path: StepPath) -> StepFacets.Behaviour? {
+  private var facets: StepFacets { StepFacets(plan: plan, binding: binding, index: index) }
+
+  private func stepWithoutChecks(_ path: StepPath) -> Step? {
     guard var step = index.step(path) else { return nil }
     (step.checks, step.builtInRollbackChecks) = ([], nil)
     if case .code(let code, _) = step.rollback { step.rollback = .code(code, checks: []) }
-    return StepFacets(plan: plan, binding: binding, index: index).of(step)
+    return step
   }
 }

@@ -23,13 +23,17 @@ struct StepContents {
   ]
 
   private mutating func visit(_ value: Any, at path: String) {
+    // The most common values need no mirror.
+    if type(of: value) == Origin.self { return }
+    if type(of: value) == String.self, let text = value as? String {
+      return values.append(Facet(path, text))
+    }
     let mirror = Mirror(reflecting: value)
     if mirror.displayStyle == .optional {
       if let wrapped = mirror.children.first { visit(wrapped.value, at: path) }
       return
     }
     switch value {
-    case is Origin: return
     case let code as Code:
       names.formUnion(SecretFlow.words(of: code.text))
       if code.isShell { hasShellCode = true }

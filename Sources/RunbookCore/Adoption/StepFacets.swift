@@ -26,8 +26,15 @@ struct StepFacets {
     var subject: [Facet]
   }
 
-  func of(_ step: Step) -> Behaviour {
+  func of(_ step: Step) -> Behaviour { of(step, StepContents(step)) }
+
+  /// Before and after an edit. Reflection is slow, and most steps are untouched.
+  func of(_ step: Step, and edited: Step, in other: StepFacets) -> (Behaviour, Behaviour) {
     let contents = StepContents(step)
+    return (of(step, contents), other.of(edited, edited == step ? contents : StepContents(edited)))
+  }
+
+  private func of(_ step: Step, _ contents: StepContents) -> Behaviour {
     let names = names(in: step, contents)
     return Behaviour(
       worded: wording(of: step) + names, raw: contents.values, subject: subject(of: step, names))

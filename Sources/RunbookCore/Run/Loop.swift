@@ -15,12 +15,7 @@ extension RunState {
   /// The loops around a place, outermost first.
   package func loops(around place: Instance) -> [PlanIndex.Node] {
     if place.batch.isEmpty { return [] }
-    var blocks: [PlanIndex.Node] = []
-    var next = index.node(named: place.path)
-    while let id = next {
-      if case .loop = index[id].kind { blocks.insert(index[id], at: 0) }
-      next = index[id].parent
-    }
+    let blocks = index.node(named: place.path).map { index.loops[$0] } ?? []
     // The instance of a loop itself has numbers only for the loops around it.
     return Array(blocks.prefix(place.batch.count))
   }

@@ -59,8 +59,7 @@ struct CodeLowering: FilePass {
       $0.key < $1.key
     }) {
       guard case .output(let output) = symbol.kind, !library.assigned.contains(name),
-        library.text.contains("$" + name) || library.text.contains("${" + name),
-        !words.isDisjoint(with: library.callers(of: name))
+        !words.isDisjoint(with: library.callers(of: name)), library.expands(name)
       else { continue }
       _ = position.noteOwnRead(of: output.reference)
     }

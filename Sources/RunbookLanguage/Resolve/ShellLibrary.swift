@@ -117,6 +117,14 @@ final class ShellLibrary {
     return found.compactMap { bodies[$0] }.joined(separator: "\n")
   }
 
+  /// Whether the text has `$NAME` or `${NAME`. It is long, and a search by characters would be slow.
+  func expands(_ name: String) -> Bool {
+    Array(text.utf8).split(separator: UInt8(ascii: "$"), omittingEmptySubsequences: false)
+      .dropFirst().contains { rest in
+        rest.dropFirst(rest.first == UInt8(ascii: "{") ? 1 : 0).starts(with: name.utf8)
+      }
+  }
+
   /// The `shell` functions that mention a word, directly or through calls. `[""]` means that all code does.
   func callers(of word: String) -> [String] {
     var found: Set<String> = []

@@ -2,7 +2,9 @@
 ///
 /// The scheduler walks nodes by number. Events refer to nodes by name, so that they still match after the run
 /// adopts an edited runbook.
-package struct PlanIndex: Sendable {
+///
+/// A class, because a copy would retain each of its tables at every lookup. Only `init` changes it.
+package final class PlanIndex: @unchecked Sendable {
   package enum Kind: Sendable {
     indirect case step(Step)
     /// The runbook itself, a phase, a used part or an alternative.
@@ -49,6 +51,8 @@ package struct PlanIndex: Sendable {
   package private(set) var lastChange: Int?
   /// For each step that changes files, the `apply` steps that it triggers.
   package private(set) var applies: [StepPath: [StepPath]] = [:]
+  /// For each node, the loops that are or contain it, outermost first.
+  package private(set) var loops: [[Node]] = []
   /// Used parts whose `rollback at end` belongs to the block around them.
   private var handingOn: Set<Int> = []
 
@@ -81,6 +85,10 @@ package struct PlanIndex: Sendable {
         }
       }
     }
+    for node in nodes {
+      let outer = node.parent.map { loops[$0] } ?? []
+      if case .loop = node.kind { loops.append(outer + [node]) } else { loops.append(outer) }
+    }
   }
 
   /// The enclosing phase, alternative, batch or runbook, at whose end a `rollback at end` runs.
@@ -99,13 +107,7 @@ package struct PlanIndex: Sendable {
 
   /// The number of loops around a node: the length of the node's prefix of a task's `batch`.
   package func batchDepth(of node: Int) -> Int {
-    var depth = 0
-    var next = nodes[node].parent
-    while let id = next {
-      if case .loop = nodes[id].kind { depth += 1 }
-      next = nodes[id].parent
-    }
-    return depth
+    nodes[node].parent.map { loops[$0].count } ?? 0
   }
 
   package var root: Int { 0 }
@@ -147,7 +149,7 @@ package struct PlanIndex: Sendable {
     return false
   }
 
-  private mutating func add(_ node: Node) -> Int {
+  private func add(_ node: Node) -> Int {
     var node = node
     node.id = nodes.count
     nodes.append(node)
@@ -156,11 +158,11 @@ package struct PlanIndex: Sendable {
     return node.id
   }
 
-  private mutating func addAll(_ body: [Statement], to parent: Int) {
+  private func addAll(_ body: [Statement], to parent: Int) {
     for statement in body { add(statement, to: parent) }
   }
 
-  private mutating func add(_ statement: Statement, to parent: Int) {
+  private func add(_ statement: Statement, to parent: Int) {
     let depth = nodes[parent].depth + 1
     switch statement {
     case .group: break
@@ -220,7 +222,7 @@ package struct PlanIndex: Sendable {
     }
   }
 
-  private mutating func addScope(_ scope: Scope, to parent: Int) {
+  private func addScope(_ scope: Scope, to parent: Int) {
     let id = add(
       Node(
         id: 0, name: scope.path, title: scope.title,
