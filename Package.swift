@@ -102,7 +102,7 @@ let tests: [Target] = [
   test("ArchitectureTests", []),
   test("RunbookCoreTests", modules("RunbookRehearsal")),
   test(
-    "RunbookLanguageTests", modules("RunbookTestSupport", "LanguageFuzzing"),
+    "RunbookLanguageTests", modules("RunbookTestSupport", "LanguageFuzzing", "fuzz-language"),
     exclude: ["Fixtures"]),
   test("RunbookEngineTests", modules("RunbookTestSupport")),
   test("SimulationTests", modules("GeneratedRuns")),

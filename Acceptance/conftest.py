@@ -8,7 +8,9 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).resolve().parent.parent
-os.environ["REPRISE"] = os.path.abspath(os.environ.get("REPRISE") or ROOT / ".build/debug/reprise")
+BUILDS = [ROOT / ".build" / kind / "reprise" for kind in ("debug", "release")]
+LATEST = max(BUILDS, key=lambda file: file.stat().st_mtime if file.exists() else 0)
+os.environ["REPRISE"] = os.path.abspath(os.environ.get("REPRISE") or LATEST)
 
 
 def interrupt(*_):

@@ -33,8 +33,7 @@ def main() -> int:
     if suite:
         os.environ["REPRISE_TESTS_LEFT_OUT"] = ":".join(unneeded_files(target, suite))
     program = ["program"] if target.name == "WholeProgramTests" else []
-    has_fuzzer = target.name == "RunbookLanguageTests" and suite in ("", "FuzzTests")
-    return build_and_run([*program, *["fuzz-language"] * has_fuzzer, target.name], pattern)
+    return build_and_run([*program, target.name], pattern)
 
 
 def locate(name: str) -> tuple[Path, str]:

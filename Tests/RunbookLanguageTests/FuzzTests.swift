@@ -8,9 +8,10 @@ import Testing
   func brokenRunbooksBreakNothing(_ seed: Int) throws {
     let root = URL(filePath: #filePath)
       .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+    let built = URL(filePath: CommandLine.arguments[0]).deletingLastPathComponent().path
     let count = Sample.isWhole ? 3000 : 500
     let ended = try SpawnedProcess.shell(
-      ".build/release/fuzz-language --count \(count) --seed \(seed)", in: root.path)
+      "'\(built)/fuzz-language' --count \(count) --seed \(seed)", in: root.path)
     #expect(ended.status == 0, "\(ended.text)")
     #expect(ended.text.contains("\(count) inputs of"), "\(ended.text)")
   }
