@@ -6,7 +6,7 @@ import subprocess
 import pytest
 from lab_cluster import eventually
 from pools import VARIANT, Bench
-from procedures import verify_backup
+from procedures import update, verify_backup
 
 pytestmark = pytest.mark.soak
 TRUST, THEIRS = "host all postgres 192.0.2.0/24 trust", "host shop app 198.51.100.0/24 reject"
@@ -139,6 +139,21 @@ def test_a_new_member_needs_what_the_catalogs_use(cluster):
         cluster.on("pg1", "install", "-m600", "/dev/null", unreadable)
         text = said(cluster.start("add-member", status=1, member="pg4", patience="5m"))
         assert "the clone keeps failing" in text and "Permission denied" in text
+
+
+def test_an_update_that_loses_a_library_restarts_nothing(cluster):
+    procedure = update.Procedure(cluster)
+    if reason := procedure.unavailable():
+        pytest.skip(reason)
+    with cluster.running({}):
+        procedure.prepare()
+        cluster.sql(procedure.former, "CREATE EXTENSION hstore")
+        started = cluster.each("postmaster_start_time")
+        apt, packages = " ".join(update.APT), " ".join(procedure.packages(procedure.new))
+        install = f"{apt} update; {apt} install {packages}; rm /usr/lib/postgresql/15/lib/hstore.so"
+        text = said(cluster.start("update", status=1, install=install))
+        assert "uses the library $libdir/hstore" in text
+        assert cluster.each("postmaster_start_time") == started
 
 
 def test_without_the_root_role_no_member_is_stopped(cluster):

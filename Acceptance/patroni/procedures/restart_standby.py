@@ -36,6 +36,11 @@ class Procedure(restart.Procedure):
         cluster.reprise("rollback", "switchover", "--yes")
         assert cluster.leader() != self.former
 
+        reason = "first in the cluster that this one follows"
+        cluster.refuses(reason, "configure", set="max_connections=50")
+        cluster.start("configure", set="work_mem=8MB")
+        assert [cluster.sql(host, "SHOW work_mem") for host in cluster.hosts] == ["8MB"] * 2
+
         self.list_hosts("pg1", "pg2", "pg3")
         cluster.refuses("the hosts differ", "restart")
 

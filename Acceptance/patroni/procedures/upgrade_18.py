@@ -4,9 +4,13 @@ from lab_cluster import eventually
 from procedures import upgrade
 
 ARCHIVE = "/var/lib/postgresql/archive"
-
-
-INDEX_FILE = "SELECT pg_relation_filenode('people_pkey')"
+# Debian's 15 and conda-forge's 18 have different versions of ICU.
+PEOPLE = """CREATE TYPE place AS (town text COLLATE "fr-x-icu");
+    CREATE TABLE people (name text COLLATE "fr-x-icu" PRIMARY KEY, home place UNIQUE, notes jsonb UNIQUE, id int UNIQUE)"""
+INDEX_FILES = "SELECT relname, relfilenode FROM pg_class WHERE relname ~ '^people_'"
+FOREIGN = """CREATE EXTENSION file_fdw; CREATE SERVER files FOREIGN DATA WRAPPER file_fdw;
+    CREATE FOREIGN TABLE absent (line text) SERVER files OPTIONS (filename '/absent');
+    CREATE FOREIGN TABLE present (line text) SERVER files OPTIONS (filename '/etc/hostname')"""
 
 
 class Procedure(upgrade.Procedure):
@@ -17,15 +21,15 @@ class Procedure(upgrade.Procedure):
     def prepare(self):
         super().prepare()
         self.add_tablespace()
-        # Debian's 15 and conda-forge's 18 have different versions of ICU.
-        self.cluster.sql(
-            self.leader, 'CREATE TABLE people (name text COLLATE "fr-x-icu" PRIMARY KEY)'
-        )
-        self.index_file = self.cluster.sql(self.leader, INDEX_FILE)
+        self.cluster.sql(self.leader, f"{PEOPLE}; {FOREIGN}")
+        self.former_files = self.index_files()
         self.postgres(self.leader, "mkdir", ARCHIVE)
         command = f"cp %p {ARCHIVE}/%f"
         self.cluster.configure(postgresql={"parameters": {"archive_command": command}})
         eventually(lambda: self.cluster.sql(self.leader, "SHOW archive_command") == command)
+
+    def index_files(self):
+        return set(self.cluster.sql(self.leader, INDEX_FILES).split())
 
     def inputs(self, writer):
         return {"version": 18, "rename_paths": "false", "keep_copies": "false"}
@@ -37,7 +41,11 @@ class Procedure(upgrade.Procedure):
     def afterwards(self):
         self.assert_healthy()
         self.assert_tablespace()
-        assert self.cluster.sql(self.leader, INDEX_FILE) != self.index_file
+        rebuilt = {row.split("|")[0] for row in self.index_files() - self.former_files}
+        assert rebuilt == {"people_pkey", "people_home_key", "people_notes_key"}
+        analyzed = "SELECT tablename FROM pg_stats WHERE attname = 'line'"
+        assert self.cluster.sql(self.leader, analyzed) == "present"
+        assert "absent has no statistics" in self.cluster.reprise("logs", "upgrade").stdout
         names = "data_checksums server_encoding wal_segment_size data_directory".split()
         query = "SELECT " + ", ".join(f"current_setting('{name}')" for name in names)
         for host in self.cluster.hosts:

@@ -4,9 +4,12 @@ import json
 import random
 import unittest
 
+import test_topology
+
 from reprise_patroni.configuration import hba
 from reprise_patroni.configuration.change import Change, edited, requested
 from reprise_patroni.configuration.parameters import with_values
+from reprise_patroni.configuration.review import Reviewing
 from reprise_patroni.configuration.usage import require_standbys
 from reprise_patroni.refusal import Refusal
 
@@ -57,6 +60,16 @@ class Inputs(unittest.TestCase):
         text = "include 'base.conf'\nwork_mem = '1MB'\njit = 'on'\n"
         found = with_values(text, "/data", {"work_mem": "it's \\", "jit": None})
         self.assertEqual(found, "include '/data/base.conf'\nwork_mem = 'it''s \\\\'\n")
+
+
+class Citus(test_topology.Case):
+    def test_only_the_parameters_that_patroni_adjusts_are_refused(self):
+        review = self.on("pg1", Reviewing, self.survey())
+        review.member.settings["citus"] = {"group": 0, "database": "citus"}
+        with self.refused("in a Citus cluster"):
+            review.plan("shared_preload_libraries=auto_explain", "", "", "", "")
+        planned = review.plan("work_mem=8MB", "", "", "", "")
+        self.assertEqual(Change.load(planned).values, {"work_mem": "8MB"})
 
 
 class Changes(unittest.TestCase):
