@@ -55,10 +55,13 @@ struct CodeLowering: FilePass {
   private func noteOwnReads(inFunctionsOf text: String) {
     if library.text.isEmpty { return }
     lazy var words: Set<String> = SecretFlow.words(of: text)
-    for (name, symbol) in symbols.values.filter({ library.mentions[$0.key] != nil }).sorted(by: {
-      $0.key < $1.key
-    }) {
-      guard case .output(let output) = symbol.kind, !library.assigned.contains(name),
+    // This runs for every piece of code, so it must not visit every name of a long runbook.
+    let shared =
+      library.mentions.count < symbols.values.count
+      ? library.mentions.keys.filter { symbols.values[$0] != nil }
+      : symbols.values.keys.filter { library.mentions[$0] != nil }
+    for name in shared.sorted() {
+      guard case .output(let output)? = symbols.values[name]?.kind, !library.assigned.contains(name),
         !words.isDisjoint(with: library.callers(of: name)), library.expands(name)
       else { continue }
       _ = position.noteOwnRead(of: output.reference)
