@@ -24,6 +24,13 @@ struct ForecastTests {
     #expect(try await trial("step connect { check `true` }\n" + race)["act"] == .wouldRun)
   }
 
+  @Test func aPhaseFailsItsBranchAlthoughItsStepContinues() async throws {
+    let look = "step look on db { check `false` on failure continue }"
+    #expect(try await trial("parallel { \(look) step act { ACT } }")["act"] == .wouldRun)
+    let race = "parallel { phase p { \(look) } step act { ACT } }"
+    #expect(try await trial(race)["act"] == .unknown(.timing))
+  }
+
   @Test func aCheckMayWaitForTheActionBesideIt() async throws {
     let trial = try await trial(
       "parallel { step look { check `has c` within 1h } step act { ACT } }")

@@ -42,11 +42,17 @@ struct ForecastConsensus {
   private func allowingForLogins(_ rows: [ForecastRow]) -> [ForecastRow] {
     var rows = rows
     let failures = Dictionary(grouping: rows.filter(\.verdict.isFailure), by: \.task.step)
-    for (failing, failed) in failures where index.step(failing)?.onFailure != .continue {
+    for (failing, failed) in failures {
       let failedHosts = Set(failed.map(\.task.host))
       let lineage = index.lineage(of: failing)
-      for (block, branch) in zip(lineage, lineage.dropFirst()) {
-        guard case .parallel = block.kind else { continue }
+      var isTolerated = index.step(failing)?.onFailure == .continue
+      for (block, branch) in zip(lineage, lineage.dropFirst()).reversed() {
+        guard case .parallel = block.kind else {
+          // Any other block around the step still fails at its end.
+          isTolerated = false
+          continue
+        }
+        if isTolerated { continue }
         let beside = Set(
           block.children.filter { $0 != branch.id }.flatMap(index.steps(in:)).map(\.path))
         var connected: Set<String?> = failedHosts.count == 1 ? failedHosts : []
