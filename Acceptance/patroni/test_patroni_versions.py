@@ -1,7 +1,6 @@
 """Repair, restart and upgrade on the oldest and the newest versions."""
 
 import shutil
-import subprocess
 import time
 from typing import NamedTuple
 
@@ -83,15 +82,16 @@ def upgrade_keeps_only_a_slot_that_is_read(cluster, stack):
     cluster.sql(leader, "CREATE PUBLICATION everything FOR ALL TABLES")
     cluster.sql(leader, "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')")
     cluster.refuses("no consumer reads the logical slots feed", "upgrade", version=stack.upgrade_to)
-    consumer = f"""{stack.bin}/pg_recvlogical -h /run/postgresql -d postgres --slot feed --start --no-loop
+    consumer = f"""{stack.bin}/pg_recvlogical -h /run/postgresql -d postgres --slot feed --start
         -f /dev/null --fsync-interval 1 --status-interval 1 -o proto_version=1 -o publication_names=everything"""
-    command = (LAB, "exec", leader, "runuser", "-u", "postgres", "--", *consumer.split())
-    # It ends with the old version's server, or with the lab.
-    subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    cluster.on(leader, "systemd-run", "--unit=feed", "--uid=postgres", *consumer.split())
     query = "SELECT active FROM pg_replication_slots WHERE slot_name = 'feed'"
     eventually(lambda: cluster.sql(leader, query) == "t")
     upgrade(cluster, stack)
-    assert cluster.sql(leader, query) == "f"
+    assert cluster.sql(leader, query) == "t"
+    cluster.on(leader, "systemctl", "stop", "feed")
+    # Once this member is a replica, Patroni would log an error about the slot in every loop.
+    eventually(lambda: cluster.sql(leader, "SELECT pg_drop_replication_slot('feed')") == "")
     assert cluster.sql(leader, "SHOW max_active_replication_origins") == "20"
 
 
