@@ -61,7 +61,8 @@ struct CodeLowering: FilePass {
       ? library.mentions.keys.filter { symbols.values[$0] != nil }
       : symbols.values.keys.filter { library.mentions[$0] != nil }
     for name in shared.sorted() {
-      guard case .output(let output)? = symbols.values[name]?.kind, !library.assigned.contains(name),
+      guard case .output(let output)? = symbols.values[name]?.kind,
+        !library.assigned.contains(name),
         !words.isDisjoint(with: library.callers(of: name)), library.expands(name)
       else { continue }
       _ = position.noteOwnRead(of: output.reference)
