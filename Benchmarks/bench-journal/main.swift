@@ -1,5 +1,5 @@
 // What the journal costs, in a directory in $TMPDIR:
-// `swift run -c release -Xswiftc -enable-testing bench-journal`
+// `.ci/build bench-journal && .build/release/bench-journal`
 import Foundation
 import RunbookStore
 

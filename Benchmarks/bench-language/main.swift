@@ -1,7 +1,8 @@
 // How long compiling takes, by the number of steps.
 //
-//     swift run -c release bench-language [plain | every] [STEPS…]
-//     swift run -c release bench-language write [plain | every] STEPS > generated.runbook
+//     .ci/build bench-language
+//     .build/release/bench-language [plain | every] [STEPS…]
+//     .build/release/bench-language write [plain | every] STEPS > generated.runbook
 //
 // The median of nine runs over a generated runbook, in processor time of this one thread, which other
 // work on the machine does not change much; linear means that the last column stays the same. Of the
