@@ -82,6 +82,27 @@ struct AbsentValueTests {
     #expect(await run.state.assuming([.hostAbandoned(host: "db1", by: "test")]).questions == [])
   }
 
+  @Test(arguments: ["", "on failure continue"])
+  func aLapsedApprovalIsNotAskedForWithoutItsValue(_ policy: String) async throws {
+    world.fail("open@local")
+    let run = try world.simulate(
+      """
+      \(Self.writer.replacing("`old`", with: "`old` lasting"))
+      phase p {
+        \(policy)
+        step go { confirm "Wipe $old?" by "dba" }
+        step wipe { require `open` run `wipe` no rollback "a test" }
+      }
+      """)
+    _ = try await run.drive()
+    #expect(try await run.drive(ResumeOptions(approving: ["p/go"])) == .ended(.failed))
+    world.fail()
+    #expect(try await run.drive(ResumeOptions(without: ["db1"])) == .ended(.failed))
+    #expect(await run.state.questions == [])
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(world.log == [])
+  }
+
   @Test(arguments: [
     #"step s { run `a $found` no rollback "a test" }"#,
     #"step s on found { run `a` no rollback "a test" }"#,

@@ -16,7 +16,8 @@ struct GeneratedChangeTests {
   /// Stories that only `make soak` would reach, each of which has broken a promise.
   @Test(
     arguments: [
-      4245, 19406, 21311, 22815, 27501, 38347, 44160, 45138, 50812, 51634, 52315, 53009, 55411,
+      1605, 4245, 5647, 19406, 21311, 22815, 27501, 38347, 44160, 45138, 50812, 51634, 52315, 53009,
+      55411,
       56365, 62394, 83905, 93633,
     ]
       as [UInt64])

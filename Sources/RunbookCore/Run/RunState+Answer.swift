@@ -15,7 +15,9 @@ extension RunState {
   /// Whether the task is a `confirm` that is ready for an answer: all its checks hold.
   package func asks(_ task: TaskState) -> Bool {
     guard isUnanswered(task), let step = index.step(task.id.step) else { return false }
-    if task.hasLapsed { return true }
+    if task.hasLapsed {
+      return AbsentValues(state: self, id: task.id).failure(ofQuestionIn: step) == nil
+    }
     if task.phase == .toCome {
       return !step.needsHost && AbsentValues(state: self, id: task.id).failure(of: step) == nil
     }

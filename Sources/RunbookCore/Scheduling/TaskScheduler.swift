@@ -63,7 +63,10 @@ struct TaskScheduler {
   }
 
   private func begin(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
-    if pass.state.tasks[id]?.hasLapsed == true { return takeAnswer(id, &pass) }
+    if pass.state.tasks[id]?.hasLapsed == true {
+      let failure = pass.absentValues(of: id).failure(ofQuestionIn: step)
+      return failure.map { pass.end(id, .failed($0)) } ?? takeAnswer(id, &pass)
+    }
     if pass.state.isRecheckWaived(id) {
       guard step.question != nil else { return pass.end(id, .accepted(by: pass.state.owner.name)) }
       pass.record(.approvalLapsed(id))

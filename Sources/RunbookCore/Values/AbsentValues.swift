@@ -34,6 +34,12 @@ struct AbsentValues {
       ?? failure(ofListsIn: step.environment, isRead: names.contains)
   }
 
+  /// For a question that is asked again without its checks, so that only its text counts.
+  func failure(ofQuestionIn step: Step) -> Failure? {
+    let names = Set(step.question?.names ?? [])
+    return failure(in: step.environment, isRead: names.contains)
+  }
+
   /// For a `$NAME_by_host` that lacks some of its hosts.
   func failure(ofListsIn environment: Int, isRead: (String) -> Bool) -> Failure? {
     guard state.hasLostHosts || state.binding.lost != nil else { return nil }
