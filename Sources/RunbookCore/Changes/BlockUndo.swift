@@ -13,7 +13,8 @@ extension RunState {
       }
       let all = armedTasks(of: member.path, in: batch)
       let own = all.filter { $0.target == id.target }
-      if own.isEmpty, member.group == step.group, hasJoinedLater(id, than: all, of: member) {
+      if own.isEmpty, haveOneRole(step, member, for: id), hasJoinedLater(id, than: all, of: member)
+      {
         return "\(member.path), which undoes it, has an earlier choice of hosts"
       }
       for other in own.isEmpty ? all : own {
@@ -41,6 +42,14 @@ extension RunState {
     }
   }
 
+  /// Whether the steps share their group, or one output now selects the task's host for both.
+  private func haveOneRole(_ step: Step, _ member: Step, for id: TaskID) -> Bool {
+    guard let own = step.group, let other = member.group, let host = id.host else { return false }
+    return own == other
+      || !Set(selectors(of: own)).isDisjoint(with: selectors(of: other))
+        && [own, other].allSatisfy { names(in: $0, at: id.instance).contains(host) }
+  }
+
   /// Whether the block's step would act on the task's host, had that been in their group when the block was passed.
   private func hasJoinedLater(_ id: TaskID, than armed: [TaskID], of member: Step) -> Bool {
     guard let group = member.group, plan.group(group)?.within != nil, member.isOnAnyHost != true,
@@ -54,8 +63,13 @@ extension RunState {
     }
     // A `when` may have left out this host's batch. Then only a former member proves that the group has changed.
     let present = Set(names(in: group, at: nil).map(Target.host))
-    return !armed.allSatisfy { present.contains($0.target) }
-      || place.batch.count == member.rollbackBlock.flatMap(index.node(named:)).map(index.batchDepth)
+    if !armed.allSatisfy({ present.contains($0.target) }) { return true }
+    let outer = member.rollbackBlock.flatMap(index.node(named:)).map(index.batchDepth) ?? 0
+    return !loops(around: place).enumerated().dropFirst(outer).contains { depth, node in
+      let batches = iterations[Instance(node.name, batch: Array(place.batch.prefix(depth)))] ?? []
+      return lineage(of: group).contains { $0.id == node.loop?.group }
+        && batches.flatMap { $0.hosts ?? [] }.contains { $0 == id.host }
+    }
   }
 
   /// A name that both read, or `as` for their user, and that had another value in the task than in every pass of the block's step.
