@@ -82,25 +82,43 @@ struct AbsentValueTests {
     #expect(await run.state.assuming([.hostAbandoned(host: "db1", by: "test")]).questions == [])
   }
 
-  @Test(arguments: ["", "on failure continue"])
-  func aLapsedApprovalIsNotAskedForWithoutItsValue(_ policy: String) async throws {
+  /// A run that was approved, and has failed before its change.
+  private func approved(_ steps: String) async throws -> Simulation {
     world.fail("open@local")
     let run = try world.simulate(
       """
-      \(Self.writer.replacing("`old`", with: "`old` lasting"))
-      phase p {
-        \(policy)
-        step go { confirm "Wipe $old?" by "dba" }
-        step wipe { require `open` run `wipe` no rollback "a test" }
-      }
+      \(steps)
+      step wipe { require `open` run `wipe` no rollback "a test" }
       """)
     _ = try await run.drive()
-    #expect(try await run.drive(ResumeOptions(approving: ["p/go"])) == .ended(.failed))
+    try #require(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.failed))
     world.fail()
+    return run
+  }
+
+  @Test(arguments: ["", "on failure continue"])
+  func aLapsedApprovalIsNeitherAskedNorSkippedWithoutItsValue(_ policy: String) async throws {
+    let run = try await approved(
+      """
+      hosts one single is "db1"
+      step find on one { output old from `old` lasting }
+      step go { \(policy) confirm "Wipe $old?" by "dba" }
+      """)
     #expect(try await run.drive(ResumeOptions(without: ["db1"])) == .ended(.failed))
     #expect(await run.state.questions == [])
     #expect(try await run.drive() == .ended(.failed))
     #expect(world.log == [])
+    _ = try await run.drive(ResumeOptions(overriding: [.skippedGuard]))
+    #expect(world.log == (policy.isEmpty ? [] : ["wipe@local"]))
+  }
+
+  @Test func aLapsedApprovalIsAskedForOnTheHostsThatRemain() async throws {
+    let run = try await approved(
+      #"step find on db { output old from `old` lasting } step go on db { confirm "$old?" by "dba" }"#)
+    #expect(try await run.drive(ResumeOptions(without: ["db1"])) == .stopped(.waitingForPerson))
+    #expect(await run.state.questions.map(\.host) == ["db2", "db3"])
+    #expect(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.succeeded))
+    #expect(world.log == ["wipe@local"])
   }
 
   @Test(arguments: [

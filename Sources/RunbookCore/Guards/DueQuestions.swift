@@ -72,8 +72,9 @@ struct DueQuestions {
       return "`\(missed.path)` (by \(names.isEmpty ? "another" : names.joined(separator: " or ")))"
     }
     let corrected = state.proposalEdits.flatMap(\.corrected).withoutRepeats
+    let subject = corrected.isEmpty ? "hosts" : corrected.map { "`\($0)`" }.joined(separator: ", ")
     return .decision(
-      "the change of \(corrected.map { "`\($0)`" }.joined(separator: ", ")) may need the approval "
+      "the change of \(subject) may need the approval "
         + "\(questions.joined(separator: ", ")), which this run can no longer ask for"
         + (state.proposedFiles.keys.contains(where: corrected.contains)
           ? "; if the run builds that file, do so with `run`" : ""))
@@ -172,6 +173,7 @@ struct DueQuestions {
       switch task.outcome {
       case nil: task.hasLapsed && !isOwn ? [.answer(task.id)] : []
       case .done?: task.confirmedBy != nil && !isOwn ? [.approval(task.id)] : []
+      case .failed(.output)? where state.hasLostHosts: [.override]
       case .failed?:
         task.hasLapsed && way.isPast || corrections.hasOutdatedResult(node.id) ? [.override] : []
       case .satisfied? where task.knownEdits < state.lastCorrection && !way.isPast:
