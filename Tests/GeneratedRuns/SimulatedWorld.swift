@@ -45,7 +45,7 @@ package final class SimulatedWorld: Sendable {
     fileprivate(set) var locked: Set<String> = []
     fileprivate var lockedByAnother: Set<String> = []
     /// Steps and hosts whose failed rollback somebody has seen, and whose cause they have fixed.
-    fileprivate var mended: Set<[String?]> = []
+    fileprivate(set) var mended: Set<[String?]> = []
     fileprivate var isResumed = false
     /// For each host, the steps that came before a point of no return that has started.
     fileprivate var protected: [String: Set<String>] = [:]

@@ -58,12 +58,13 @@ package struct Trial: Sendable {
     let whole = try await run()
     guard whole.violations.isEmpty else { return whole.violations }
     let broken = try await run(interruptions)
-    guard broken.violations.isEmpty else { return broken.violations }
     // A reboot that its host has forgotten fails once its time is up, and the failure policy applies.
     let hasLostReboot = broken.state.attempts.values.contains {
       Self.isLostReboot($0, broken.state) && broken.state.tasks[$0.task]?.hasFailed == true
     }
-    if hasLostReboot, broken.outcome != nil { return [] }
+    // These two oracles count on every reboot to succeed.
+    if hasLostReboot { return broken.violations.filter { ![.order, .skipped].contains($0.oracle) } }
+    guard broken.violations.isEmpty else { return broken.violations }
     guard broken.outcome == whole.outcome, broken.marks == whole.marks else {
       return [
         Violation(
@@ -222,7 +223,11 @@ package struct Trial: Sendable {
       let isUndone = state.tasks[id].map { $0.undo != .none } ?? false
       let task = TaskName(id.description)
       let mark = SimulatedWorld.mark(id.step, item: state.items(at: id.instance).last)
-      if now.isDone(mark, id.host ?? "local", isUndone: isUndone) {
+      // Accepting a rollback that was bound to fail would give the run another course.
+      let isDoomed =
+        isUndone && !now.mended.contains([id.step, id.host ?? "local"])
+        && runbook.steps.contains { $0.isStubborn && $0.name == state.index.step(id.step)?.name }
+      if !isDoomed, now.isDone(mark, id.host ?? "local", isUndone: isUndone) {
         resumeOptions.accepted.append(task)
       } else {
         resumeOptions.rerun.append(task)

@@ -16,6 +16,11 @@ struct GeneratedRunTests {
     }
   }
 
+  @Test(arguments: [7802, 14099, 18368] as [UInt64])
+  func rareRunsEndAsTheyShould(seed: UInt64) async throws {
+    #expect(try await Trial(GeneratedRunbook(seed: seed)).violations(.drawn(seed)) == [])
+  }
+
   private typealias Step = GeneratedRunbook.Step
 
   /// Every form in a few steps.
