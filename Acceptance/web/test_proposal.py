@@ -11,6 +11,26 @@ def asking(run):
 
 
 class Proposal(ServedTest):
+    def test_an_editor_is_known_if_the_rollback_will_halt(self):
+        place = self.place
+        place.write(
+            "pay",
+            """input amount = 5
+            on failure rollback
+            step cut { run `true` point of no return "it is cut" }
+            step put { write "HERE/conf" { content "$amount" } }
+            step edit { run `echo more >> HERE/conf; false` no rollback "a test" }
+            step go { confirm "Refund?" by another }""".replace("HERE", str(place.runbooks)),
+        )
+        place.serve()
+        ada = place.invite("ada", "--role=start")
+        ada.wait(ada.start("pay"), "stopped")
+        self.assertIn("during rollback", place.reprise("resume", "pay", status=75))
+        self.assertIn(
+            "identify yourself",
+            place.reprise("resume", "pay", "--adopt", "--yes", "--input=amount=6", status=64),
+        )
+
     def test_a_corrector_is_not_another(self):
         place = self.place
         place.write(

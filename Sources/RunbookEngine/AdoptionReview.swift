@@ -179,9 +179,12 @@ package struct AdoptionReview: Sendable {
     let tasks = state.tasks.values.filter { $0.id.step == step }
       .sorted { $0.id.description < $1.id.description }
     let changesOnlyChecks = edit.changesOnlyChecks(of: step)
+    let takenBack = Set(tasks.map(\.id.instance)).filter(state.isTakenBack)
+    let outlasting = state.outlastingRollback(among: tasks.filter(\.hasSucceeded))
     for task in tasks {
       let renamed = StepRenaming(names: adoption.renamed)(task.id)
-      switch standing(task, isGone: isGone) {
+      let isTakenBack = takenBack.contains(task.id.instance)
+      switch outlasting.contains(task.id) ? .ran : standing(task, isGone: isGone, isTakenBack: isTakenBack) {
       case .underway where !isEdited, .polling where !isEdited, .inDoubt where !isEdited: isKept = true
       case .polling where task.isAskingUndo:
         if changesOnlyChecks { isKept = true } else { problems.append(.underway(task.id)) }
@@ -223,8 +226,7 @@ package struct AdoptionReview: Sendable {
       problems.append(.uncertainHosts(step))
     }
     if !open.isEmpty { undecided.append(Undecided(step: step, tasks: open, isGone: isGone)) }
-    let isUndone = tasks.contains { state.isUndone($0.id) }
-    if !isGone, !isKept, !isUndone { adoption.opened.append(newName(of: step)) }
+    if !isGone, !isKept, takenBack.isEmpty { adoption.opened.append(newName(of: step)) }
   }
 
   /// Whether the task would run again after a move, or be undone without its item, batch or host.
@@ -246,7 +248,7 @@ package struct AdoptionReview: Sendable {
 
   private enum Standing { case free, underway, polling, inDoubt, ran }
 
-  private func standing(_ task: TaskState, isGone: Bool) -> Standing {
+  private func standing(_ task: TaskState, isGone: Bool, isTakenBack: Bool) -> Standing {
     // Checks can be corrected only where they are.
     var polling: Standing {
       isGone || edit.moves(newName(of: task.id.step)) || task.id.host.map(edit.removedHosts.contains) == true ? .underway : .polling
@@ -258,7 +260,7 @@ package struct AdoptionReview: Sendable {
     // `checkRollbacks` decides for the whole scope whether an undone step may change.
     case .ended: return .free
     // The task will be rolled back with the edited code, and not run again.
-    case .none: if state.isUndone(task.id) { return .free }
+    case .none: if isTakenBack { return .free }
     }
     switch task.phase {
     // The next attempt uses the edited step.

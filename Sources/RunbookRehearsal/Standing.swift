@@ -88,6 +88,6 @@ extension RunState {
     guard let step = index.step(task.id.step), step.canBeUndone, !(step.isApply ?? false) else {
       return false
     }
-    return task.isTouched || step.action == nil && task.hasSucceeded
+    return task.needsRollback(of: step)
   }
 }

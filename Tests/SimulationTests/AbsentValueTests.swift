@@ -114,7 +114,8 @@ struct AbsentValueTests {
 
   @Test func aLapsedApprovalIsAskedForOnTheHostsThatRemain() async throws {
     let run = try await approved(
-      #"step find on db { output old from `old` lasting } step go on db { confirm "$old?" by "dba" }"#)
+      #"step find on db { output old from `old` lasting } step go on db { confirm "$old?" by "dba" }"#
+    )
     #expect(try await run.drive(ResumeOptions(without: ["db1"])) == .stopped(.waitingForPerson))
     #expect(await run.state.questions.map(\.host) == ["db2", "db3"])
     #expect(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.succeeded))

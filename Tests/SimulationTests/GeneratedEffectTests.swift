@@ -37,7 +37,7 @@ struct GeneratedEffectTests {
 
   @Test func passTheirGuards() async throws {
     var actions = 0
-    for seed in Sample.of(UInt64(0)..<400, 60, for: "guards") {
+    for seed in Sample.of(UInt64(0)..<400, 60, for: "guards") + [16951, 26168] {
       let report = try await GuardTrial.run(seed: seed)
       #expect(report.findings.isEmpty, "make soak-runs RUNS='guards 1 \(seed)'\n\(report)")
       actions += report.actions

@@ -156,4 +156,27 @@ struct RepeatedAskTests {
     let review = try await start(rest, answering: "3").review(body("two", rest), rerun: ["keep"])
     #expect(review.problems == [.answerUsed("keep")])
   }
+
+  @Test(arguments: [
+    "require days < 100", "check days < 100", #"require `vet $days` confirm "Go?""#,
+  ])
+  func aGuardJudgesTheNewAnswer(_ rule: String) async throws {
+    let body = """
+      step q { ask days: int "How long?" } step vet { \(rule) }
+      step gate { check `open` } step keep { run `keep $days` rollback `-keep` }
+      """
+    let world = ChangingWorld()
+    world.fail("open@local")
+    var run = try world.simulate(body)
+    run.options.answers = [PresetAnswer(.next(name: "days"), text: "5", by: "ada")]
+    if try await run.drive() != .ended(.failed) {
+      _ = try await run.drive(ResumeOptions(approving: ["vet"]))
+    }
+    world.fail("vet 900@local")
+    run.options.answers = [PresetAnswer(.next(name: "days"), text: "900", by: "ada")]
+    let review = try await run.review(body.replacing("long", with: "many"), rerun: ["q"])
+    #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.failed))
+    #expect(await run.outcome(of: "vet")?.isGood == false)
+    #expect(world.log == [])
+  }
 }

@@ -53,7 +53,8 @@ package struct Person: CustomStringConvertible, Sendable {
   ///
   /// - Parameter plan: the one that the run is to adopt.
   package func mayEdit(_ state: RunState, to plan: Plan? = nil) throws(CommandError) {
-    guard !isKnown, state.plan.asksAnother || plan?.asksAnother == true, state.rollbacks[Instance("")] != .underway
+    guard !isKnown, state.plan.asksAnother || plan?.asksAnother == true,
+      state.rollbacks[Instance("")] != .underway || !state.barrier().isEmpty
     else { return }
     throw .usage(
       "\(state.plan.name) must be approved by someone other than its editors, so you must identify yourself", help: Self.help)

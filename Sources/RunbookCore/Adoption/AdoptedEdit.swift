@@ -60,7 +60,9 @@ package struct AdoptedEdit {
   /// The steps, by their old paths, that count as changed because a guard rests on a corrected input, and the skipped
   /// phases that are decided again for that reason.
   package var dependentGuards: (steps: [StepPath], phases: [Instance]) {
-    guard before.rollbacks[Instance("")] == nil else { return ([], []) }
+    guard before.rollbacks[Instance("")] == nil || !before.barrier().isEmpty else {
+      return ([], [])
+    }
     let guards = DependentGuards(from: before.binding, to: after)
     let skipped = before.leftOutScopes.filter { guards.phases.contains($0.path) }
     let open = skipped.isEmpty ? [] : skipped.subtracting(settledSkips)
@@ -93,7 +95,7 @@ package struct AdoptedEdit {
   ///
   /// - Parameter state: the state with the new batches.
   func newcomers(to place: Instance, in state: RunState) -> [Target] {
-    guard let step = state.index.step(place.path), !Self.isTakenBack(place, in: state) else {
+    guard let step = state.index.step(place.path), !state.isTakenBack(place) else {
       return []
     }
     // The rest of a phase that is underway will run, so a host must not miss its start.
@@ -132,13 +134,6 @@ package struct AdoptedEdit {
     return joining.prefix(step.isOnAnyHost == true ? 1 : .max).map(Target.host)
   }
 
-  /// A rollback that is underway will halt at a point of no return, and then the steps up to there stand.
-  private static func isTakenBack(_ place: Instance, in state: RunState) -> Bool {
-    guard state.isUndone(TaskID(place.path, batch: place.batch)) else { return false }
-    return state.isBeyond(state.barrier(), place)
-      || state.index.ancestry(of: place).contains { state.rollbacks[$0] == .succeeded }
-  }
-
   private func oldName(of name: String) -> String { oldNames[name] ?? name }
 
   /// The answered questions to ask again: their yes would reach more hosts than it did, or their text has
@@ -150,7 +145,7 @@ package struct AdoptedEdit {
       let id = task.id
       // An answer to a run without an owner is recorded before the task ends.
       guard task.outcome == .done || task.outcome == nil && task.confirmedBy != nil,
-        !Self.isTakenBack(id.instance, in: state), !Participation(of: id, in: state).isGone,
+        !state.isTakenBack(id.instance), !Participation(of: id, in: state).isGone,
         let step = state.index.step(id.step), step.question != nil
       else { return false }
       func guarded(_ steps: [StepPath]) -> [Instance] {

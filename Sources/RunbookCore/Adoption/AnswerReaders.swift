@@ -23,9 +23,10 @@ package struct AnswerReaders {
       let decides = selects || isTainted(state.outputs(inConditionsOf: node))
       // A question that shows the answer is repeated when its text changes.
       let reads = step.map { $0.question == nil && isTainted(state.outputs(usedBy: $0)) } ?? false
-      guard decides || reads else { continue }
+      let tests = step.map { isTainted(state.outputs(testedBy: $0)) } ?? false
+      guard decides || reads || tests else { continue }
       hasCondition = hasCondition || decides
-      writers.formUnion([node.name] + index.paths(in: node.id))
+      if decides || reads { writers.formUnion([node.name] + index.paths(in: node.id)) }
       for place in (places[node.name] ?? []).sorted(by: {
         $0.batch.lexicographicallyPrecedes($1.batch)
       }) {
@@ -54,7 +55,10 @@ extension RunState {
   package func askedAgain(since before: RunState, _ renaming: StepRenaming) -> [TaskID] {
     guard before.index.steps.contains(where: { $0.askedValue != nil }) else { return [] }
     return before.tasks { $0.outcome == .done && before.index.step($0.id.step)?.askedValue != nil }
-      .map { renaming($0.id) }.filter { tasks[$0].map(isUnanswered) == true }
+      .map { renaming($0.id) }.filter { id in
+        tasks[id].map { $0.outcome == nil && $0.confirmedBy == nil } == true
+          && index.step(id.step)?.question != nil && !isTakenBack(id.instance)
+      }
   }
 
   /// The steps and blocks after the question that the run has reached.
@@ -63,6 +67,13 @@ extension RunState {
     return blocks.union(steps.keys).union(tasks.keys.map(\.instance)).filter {
       $0.batch.starts(with: question.batch) && index.follows($0, question.instance)
     }
+  }
+
+  /// What the checks of a guard read, in code or in expressions.
+  fileprivate func outputs(testedBy step: Step) -> Set<OutputReference> {
+    guard step.isGuard, step.askedValue == nil else { return [] }
+    let names = (step.requires + step.unless + step.checks).flatMap(\.names)
+    return outputs(named: Set(names), in: step.environment).union(outputs(usedBy: step.onlyGuards))
   }
 
   fileprivate func outputs(inConditionsOf node: PlanIndex.Node) -> Set<OutputReference> {

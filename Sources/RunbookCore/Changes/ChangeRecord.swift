@@ -78,6 +78,8 @@ struct ChangeLog: Codable, Hashable, Sendable {
   var lastSuccess: Int?
   /// How many attempts the task had when it was last found done.
   var provenAttempts: Int = 0
+  /// The task had succeeded without an action before it was reopened.
+  var wasPassed: Bool = false
   /// The attempts that only ran the `apply` of an action in doubt, whose checks held.
   var applying: Set<AttemptKey> = []
   /// Why the text that an attempt has printed is no value.
@@ -157,6 +159,12 @@ extension TaskState {
   var isProven: Bool {
     outcome == .satisfied
       ? lastAnswers.contains { $0.stage == .unless && $0.answer == .holds } : hasSucceeded
+  }
+
+  /// Whether a rollback of the step applies to this task. Without an action, it does once the run has passed the step.
+  package func needsRollback(of step: Step) -> Bool {
+    isTouched
+      || step.action == nil && (hasSucceeded || changeLog.wasPassed && outcome != .abandoned)
   }
 
   package var hasRemainder: Bool { !changeLog.remainders.isEmpty }

@@ -93,7 +93,7 @@ extension Step {
   }
 
   /// The requirements of an action. For a question also its checks and, unless it names approvers, its conditions.
-  fileprivate var onlyGuards: Step {
+  var onlyGuards: Step {
     var step = self
     (step.action, step.validate, step.apply, step.user, step.outputs) = (nil, nil, nil, nil, [])
     (step.rollback, step.builtInRollbackChecks) = (.notNeeded, nil)

@@ -31,6 +31,24 @@ extension RunState {
     barrier.allSatisfy { index.follows(place, $0) }
   }
 
+  /// Like `isUndone`, but false before a point of no return at which the rollback has yet to halt.
+  package func isTakenBack(_ place: Instance) -> Bool {
+    guard isUndone(TaskID(place.path, batch: place.batch)) else { return false }
+    return isBeyond(barrier(), place)
+      || index.ancestry(of: place).contains { rollbacks[$0] == .succeeded }
+  }
+
+  /// The tasks whose change outlasts a rollback after which the run can go forward again.
+  package func outlastingRollback(among tasks: [TaskState]) -> Set<TaskID> {
+    if rollbacks.isEmpty || barrier().isEmpty { return [] }
+    let staying = tasks.filter { task in
+      task.isTouched && isUndone(task.id)
+        && (task.rollbackSkippedBy != nil || index.step(task.id.step)?.canBeUndone == false)
+        && !index.ancestry(of: task.id.instance).contains(where: isSuperseded)
+    }
+    return Set(staying.map(\.id))
+  }
+
   /// Like `undoOrder`, but only as far back as points of no return allow.
   package func permittedUndoOrder(_ node: Int, _ scope: Instance, isForecast: Bool = false)
     -> [[TaskID]]

@@ -11,7 +11,7 @@ extension RunState {
     return tasks.values.filter { task in
       guard let step = index.step(task.id.step), step.isUndoneAtEnd ?? false else { return false }
       return task.undo == .none && !isLeftBehind(task.id)
-        && (task.isTouched || step.action == nil && task.hasSucceeded)
+        && task.needsRollback(of: step)
     }.map(\.id).sorted { $0.description < $1.description }
   }
 

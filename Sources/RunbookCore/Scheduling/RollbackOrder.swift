@@ -18,8 +18,7 @@ extension RunState {
         !(step.isApply ?? false)
       else { continue }
       if task.hasFailed { order.addStop(at: id.instance, end: task.endOrder ?? .max) }
-      let onlyUndoes = step.action == nil && task.hasSucceeded
-      guard task.isTouched || onlyUndoes || isForecast && mayBeActing(task), step.canBeUndone else {
+      guard task.needsRollback(of: step) || isForecast && mayBeActing(task), step.canBeUndone else {
         continue
       }
       let applies = applies(after: id).filter {

@@ -206,6 +206,8 @@ extension TaskState {
     // A task that was undone needs no rollback until it starts again.
     if isUndoneWell, rollbackSkippedBy == nil {
       (isTouched, changeLog) = (false, ChangeLog(remainders: changeLog.remainders))
+    } else if isProven, !isTouched {
+      changeLog.wasPassed = true
     }
     if isTouched, outcome != nil, changeLog.lastEnd == nil { changeLog.lastEnd = endOrder }
     if isTouched, isProven, changeLog.lastSuccess == nil { changeLog.lastSuccess = endOrder }
