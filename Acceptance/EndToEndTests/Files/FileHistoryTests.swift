@@ -187,7 +187,7 @@ struct FileHistoryTests {
   /// `Fixtures/stored/files/make` describes these runs.
   @Test(
     .enabled(if: Site.canIsolateSudo, "their files belong to root"), .serialized,
-    arguments: ["f01997ac", "history"], [false, true])
+    arguments: ["f01997ac", "history", "void"], [false, true])
   func storedBackupsRollBack(_ version: String, resumes: Bool) async throws {
     try await Workplace().expect(
       "step unused { check `true` }",

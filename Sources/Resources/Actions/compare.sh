@@ -23,10 +23,11 @@ reprise_written() {
 #   _now     to the file's state
 #   _void    if the record's change is not in the file: it was interrupted, or has been reverted
 #   _later   to the keys of other tasks' line edits that followed
+#   _passed  to those keys and, in order among them, the keys of later records whose change is not in the file
 #   _cover   to the key of the first other task that has replaced the whole file since; the history ends there
 #   _gaps    to the keys of the records that found a version which no step had left, and `now` if the present one is such
 reprise_trace() {
-  _void='' _later='' _cover='' _gaps='' _last=$_key
+  _void='' _later='' _passed='' _cover='' _gaps='' _last=$_key
   reprise_read_state "$_file"
   _now=$_state
   # A record of version 1.1 is older than any in the log.
@@ -43,20 +44,21 @@ reprise_trace() {
 # Takes in that _next found the state _state after the change of the record $1.
 reprise_follow() {
   _is_gap=
-  if ! reprise_has_line "$1/left" "$_state"; then
-    if reprise_was_before "$1"; then
-      # An interrupted rollback may have given that state to the next record, but not yet to the file.
-      if [ "$1" = "$_kept" ] && { [ "$_next" = now ] || [ ! -e "$1/undoing" ]; }; then _void=yes; fi
-      return 0
-    fi
-    _is_gap=yes
+  reprise_has_line "$1/left" "$_state" || _is_gap=yes
+  if { [ -n "$_is_gap" ] || [ -e "$1/void" ]; } && reprise_was_before "$1"; then
+    # An interrupted rollback may have given that state to the next record, but not yet to the file.
+    if [ "$1" = "$_kept" ] && { [ "$_next" = now ] || [ ! -e "$1/undoing" ]; }; then _void=yes; fi
+    if [ "$1" != "$_kept" ]; then _passed="$_passed $_last"; fi
+    return 0
   fi
-  if [ "$1" != "$_kept" ] && [ "${_last%-*}" != "$reprise_key" ]; then
+  if [ "$1" != "$_kept" ] && [ -n "$_is_gap" ] && [ -e "$1/void" ]; then
+    _passed="$_passed $_last"
+  elif [ "$1" != "$_kept" ] && [ "${_last%-*}" != "$reprise_key" ]; then
     if [ ! -e "$1/edits" ]; then
       _cover=$_last
       return 0
     fi
-    _later="$_later $_last"
+    _later="$_later $_last" _passed="$_passed $_last"
   fi
   # A retry has replaced a whole file only after asking.
   if [ "${_next%-*}" = "$reprise_key" ] && [ ! -e "${_kept%/*}/$_next/edits" ]; then return 0; fi
@@ -66,6 +68,11 @@ reprise_follow() {
 # Whether _state is what the record $1 replaced.
 reprise_was_before() {
   if [ "$_next" = now ] && [ "$_state" = 'no file' ] && reprise_any_exists "$_file"; then return 1; fi
+  if [ -f "$1/void" ]; then
+    while read -r _undoer _former; do
+      if [ "$_former" = "$_state" ] && [ -e "${1%/*}/$_undoer/undoing" ]; then return 0; fi
+    done < "$1/void"
+  fi
   if [ -s "$1/before" ]; then
     reprise_has_line "$1/before" "$_state"
   else

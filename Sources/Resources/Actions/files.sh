@@ -721,7 +721,7 @@ reprise_is_undone() (
 # Removes the backup of an undone step. Keeps any file that the rollback replaced: that is someone's work.
 reprise_forget() {
   set --
-  for _note in path begun was had before flags inode left edits rights states undoing nothing leave purged; do
+  for _note in path begun was had before flags inode left edits rights states undoing void nothing leave purged; do
     set -- "$@" "${_kept:?}/$_note"
   done
   rm -rf -- "$@"

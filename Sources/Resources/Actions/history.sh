@@ -16,6 +16,7 @@
 #      inode            of the file's directory, if another user could swap that
 #      replaced…/NAME   a version that no step wrote, and that a rollback has replaced
 #      undoing          a rollback has begun to rewrite the records that follow
+#      void             such a rollback did not find this change in the file; lines of its KEY-N and the former `before`
 #      purged           the old version was deleted by `stash --purge` or `gc`
 #      leave            created by the operator: if the file can't be restored, leave it as it is
 # KEY-0 has `nothing` and `left` if the task found the file as it should be. kept-files/RUN.log has a line

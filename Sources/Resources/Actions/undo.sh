@@ -87,19 +87,38 @@ reprise_repeat_edits() {
   reprise_sync "$1/left"
 }
 
+# Moves the record $1, whose change is not in the file, onto ./$_name. Until this rollback ends, the next record may
+# still have the former version.
+reprise_move_void() {
+  echo "${_kept##*/} $(cat -- "$1/before" 2> /dev/null)" >> "$1/void"
+  reprise_sync "$1/void" "$1"
+  reprise_set_before "$1"
+}
+
+# The same for a record whose change is in the file, perhaps because somebody has made it by hand.
+reprise_move_change() {
+  if [ -e "$1/void" ]; then rm -f -- "$1/void"; fi
+  reprise_set_before "$1"
+}
+
 # Enters the private directory, and builds there what the file would be without the record _kept.
 reprise_rewind() {
   reprise_directory
   reprise_begin
   if [ -d "$_kept/was" ]; then reprise_rebuild; fi
-  if [ -z "$_later$_cover" ]; then return 0; fi
+  if [ -z "$_passed$_cover" ]; then return 0; fi
   : > "$_kept/undoing"
   reprise_sync "$_kept"
-  for _edit in $_later; do
-    reprise_set_before "${_kept%/*}/$_edit"
-    if [ -e "./$_name" ]; then reprise_repeat_edits "${_kept%/*}/$_edit"; fi
+  for _edit in $_passed; do
+    case "$_later " in
+      *" $_edit "*)
+        reprise_move_change "${_kept%/*}/$_edit"
+        if [ -e "./$_name" ]; then reprise_repeat_edits "${_kept%/*}/$_edit"; fi
+        ;;
+      *) reprise_move_void "${_kept%/*}/$_edit" ;;
+    esac
   done
-  if [ -n "$_cover" ]; then reprise_set_before "${_kept%/*}/$_cover"; fi
+  if [ -n "$_cover" ]; then reprise_move_change "${_kept%/*}/$_cover"; fi
 }
 
 # Fails if the old version in _kept is there. Otherwise exits, unless the operator has chosen to leave the file.
@@ -138,7 +157,7 @@ reprise_undo_record() {
     echo "restored the old $_path${_later:+, with the lines that later steps have set}"
   else
     reprise_owe "$reprise_path" changed
-    if [ -n "$_later" ]; then (reprise_rewind); fi
+    if [ -n "$_passed" ]; then (reprise_rewind); fi
     rm -f -- "$_file"
     reprise_sync "$_parent"
     echo "removed $_path: it did not exist before"
