@@ -150,6 +150,7 @@ class Cluster:
         text = self.start(runbook, *options, status=1, **inputs)
         assert reason in " ".join(text.split()), text
         assert not actions(self.events(runbook)), text
+        return text
 
     def events(self, name):
         history = self.reprise("history", name, "--events", "--json").stdout
