@@ -54,7 +54,19 @@ extension RunState {
     -> [[TaskID]]
   {
     let barrier = barrier(for: scope)
-    return undoOrder(node, scope, isForecast: isForecast) { isBeyond(barrier, $0.instance) }
+    return undoOrder(node, scope, isForecast: isForecast) { mayUndo($0, despite: barrier) }
+  }
+
+  /// A task's rollback may have failed halfway before the run went on to cross a point. It has to be finished or
+  /// skipped, or the change would count as still in place.
+  package func mayUndo(_ id: TaskID, despite barrier: [Instance]) -> Bool {
+    if isBeyond(barrier, id.instance) { return true }
+    guard let last = tasks[id]?.attempts.last, attempts[last]?.attempt.purpose == .rollback,
+      index.step(id.step)?.isUndoneAtEnd != true
+    else { return false }
+    return index.ancestry(of: id.instance).dropFirst().contains {
+      rollbacks[$0] == .underway || rollbacks[$0] == .failed
+    }
   }
 
   /// The rollback of the whole run has stopped at a point of no return.

@@ -51,7 +51,7 @@ extension RunState {
   package var skippableRollbacks: [TaskID] {
     let barrier = barrier()
     let order = undoOrder(index.root, Instance("")) {
-      isBeyond(barrier, $0.instance) || tasks[$0]?.undo != TaskState.RollbackProgress.none
+      mayUndo($0, despite: barrier) || tasks[$0]?.undo != TaskState.RollbackProgress.none
         || index.step($0.step)?.isUndoneAtEnd == true
     }
     return Array(order.joined()).withoutRepeats.filter { id in

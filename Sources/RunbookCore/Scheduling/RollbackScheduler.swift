@@ -13,7 +13,7 @@ enum RollbackScheduler {
     if waitsForLimit(begun, pass.state) { return .idle }
     if settle(node, scope, &pass) == .active { return .active }
     let barrier = pass.state.barrier(for: scope)
-    let order = pass.state.undoTurns(node, scope) { pass.state.isBeyond(barrier, $0.instance) }
+    let order = pass.state.undoTurns(node, scope) { pass.state.mayUndo($0, despite: barrier) }
     let progress = undo(order, of: scope, &pass)
     if progress == .ended, let point = barrier.last {
       pass.record(.rollbackHalted(scope, at: point.path))
@@ -116,7 +116,7 @@ enum RollbackScheduler {
       guard let step = pass.state.index.step(id.step), let task = pass.state.tasks[id] else {
         continue
       }
-      if task.isBeingUndone, !pass.state.isBeyond(barrier, id.instance),
+      if task.isBeingUndone, !pass.state.mayUndo(id, despite: barrier),
         TaskRollback.advance(id, &pass) == .active
       {
         isActive = true

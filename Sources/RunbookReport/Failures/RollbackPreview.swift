@@ -72,7 +72,7 @@ package struct RollbackPreview: Hashable, Sendable {
     }
     let barrier = state.barrier()
     let protected = state.undoOrder(state.index.root, Instance(""), isForecast: true) {
-      !state.isBeyond(barrier, $0.instance)
+      !state.mayUndo($0, despite: barrier)
     }
     for group in protected where state.index.step(group[0].step)?.isApply != true {
       let pending = group.filter { state.tasks[$0]?.isUndoneWell != true }
