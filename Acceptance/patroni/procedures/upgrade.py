@@ -131,7 +131,7 @@ class Procedure(Replacing):
         cluster.refuses("PostgreSQL 17 is not in", "upgrade", version=17)
         run(LAB, "install", "18")
         text = cluster.refuses("use no --limit", "upgrade", "--limit=pg1,pg2", version=18)
-        assert "reprise resume" not in text, text
+        assert "After fixing it, start again:" in text, text
         self.fails_and_changes_nothing("can't archive PostgreSQL 18", version=18)
         cluster.on(self.leader, "patronictl", "switchover", "--force", "--candidate", "pg3")
         assert cluster.leader() == "pg3"
