@@ -30,6 +30,7 @@ package struct AdoptionReview: Sendable {
 
   private let state: RunState
   private let edit: AdoptedEdit
+  private var guardSteps: Set<StepPath> = []
   private let rerun: [TaskName]
   private let accepted: [TaskName]
 
@@ -66,9 +67,9 @@ package struct AdoptionReview: Sendable {
     let others =
       state.index.steps.map(\.path).filter { begun.contains($0) && edit.moves(newName(of: $0)) }
       + difference.added.filter(begun.contains)
-    for step in changed + others.filter({ !changed.contains($0) }) { judge(step, isGone: false) }
     let guards = edit.dependentGuards
-    reopenedPhases = guards.phases
+    (guardSteps, reopenedPhases) = (Set(guards.steps), guards.phases)
+    for step in changed + others.filter({ !changed.contains($0) }) { judge(step, isGone: false) }
     for step in guards.steps where begun.contains(step) && !(changed + others).contains(step) {
       judge(step, isGone: false, isEdited: false)
     }
@@ -179,8 +180,10 @@ package struct AdoptionReview: Sendable {
     let tasks = state.tasks.values.filter { $0.id.step == step }
       .sorted { $0.id.description < $1.id.description }
     let changesOnlyChecks = edit.changesOnlyChecks(of: step)
-    let takenBack = Set(tasks.map(\.id.instance)).filter(state.isTakenBack)
-    let outlasting = state.outlastingRollback(among: tasks.filter(\.hasSucceeded))
+    // During a rollback, a step that stays is accepted by default, unless it guards a corrected input.
+    let isAtIssue = guardSteps.contains(step) || !state.rollbacks.isEmpty && tasks.contains { startsAgain($0.id) }
+    let takenBack = Set(tasks.filter { state.isUndone($0.id) }.map(\.id.instance)).filter { !isAtIssue || state.isTakenBack($0) }
+    let outlasting = isAtIssue ? state.outlastingRollback(among: tasks.filter(\.hasSucceeded)) : []
     for task in tasks {
       let renamed = StepRenaming(names: adoption.renamed)(task.id)
       let isTakenBack = takenBack.contains(task.id.instance)

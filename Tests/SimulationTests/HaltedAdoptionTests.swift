@@ -51,10 +51,11 @@ import Testing
   }
 
   @Test(arguments: Moment.allCases, [false, true])
-  func anEditedChangeThatStaysNeedsADecision(_ moment: Moment, inPhase: Bool) async throws {
+  func anEditedChangeThatStaysNeedsADecisionAfterTheHalt(_ moment: Moment, inPhase: Bool) async throws {
     let (_, run) = try await killed(at: moment, inPhase: inPhase)
     let review = try await run.review(runbook(prepare: "other", inPhase: inPhase))
-    #expect(review.undecided.map(\.step) == [inPhase ? "p/prepare" : "prepare"])
+    let step = inPhase ? "p/prepare" : "prepare"
+    #expect(review.undecided.map(\.step) == (moment == .started ? [] : [step]))
   }
 
   private let world = ChangingWorld()
