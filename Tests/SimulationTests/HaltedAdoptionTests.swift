@@ -51,7 +51,9 @@ import Testing
   }
 
   @Test(arguments: Moment.allCases, [false, true])
-  func anEditedChangeThatStaysNeedsADecisionAfterTheHalt(_ moment: Moment, inPhase: Bool) async throws {
+  func anEditedChangeThatStaysNeedsADecisionAfterTheHalt(_ moment: Moment, inPhase: Bool)
+    async throws
+  {
     let (_, run) = try await killed(at: moment, inPhase: inPhase)
     let review = try await run.review(runbook(prepare: "other", inPhase: inPhase))
     let step = inPhase ? "p/prepare" : "prepare"
