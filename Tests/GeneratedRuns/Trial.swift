@@ -58,13 +58,12 @@ package struct Trial: Sendable {
     let whole = try await run()
     guard whole.violations.isEmpty else { return whole.violations }
     let broken = try await run(interruptions)
+    guard broken.violations.isEmpty else { return broken.violations }
     // A reboot that its host has forgotten fails once its time is up, and the failure policy applies.
     let hasLostReboot = broken.state.attempts.values.contains {
       Self.isLostReboot($0, broken.state) && broken.state.tasks[$0.task]?.hasFailed == true
     }
-    // These two oracles count on every reboot to succeed.
-    if hasLostReboot { return broken.violations.filter { ![.order, .skipped].contains($0.oracle) } }
-    guard broken.violations.isEmpty else { return broken.violations }
+    if hasLostReboot, broken.outcome != nil { return [] }
     guard broken.outcome == whole.outcome, broken.marks == whole.marks else {
       return [
         Violation(

@@ -132,6 +132,7 @@ class Procedure(Replacing):
         run(LAB, "install", "18")
         text = cluster.refuses("use no --limit", "upgrade", "--limit=pg1,pg2", version=18)
         assert "After fixing it, start again:" in text, text
+        assert "reprise resume" not in text.partition("use no --limit")[2], text
         self.fails_and_changes_nothing("can't archive PostgreSQL 18", version=18)
         cluster.on(self.leader, "patronictl", "switchover", "--force", "--candidate", "pg3")
         assert cluster.leader() == "pg3"
