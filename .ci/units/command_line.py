@@ -27,6 +27,9 @@ def run(main: Callable[[], int]) -> NoReturn:
 
 
 def pattern(text: str) -> str:
+    # The brackets in a listed name hold the test's parameters.
+    if re.fullmatch(r"[\w/]+\.py::\w+\[[^]]*\]", text):
+        return re.escape(text)
     try:
         re.compile(text)
     except re.error as error:

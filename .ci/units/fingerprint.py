@@ -1,15 +1,19 @@
 """Identifies the code on which a unit has passed."""
 
+import functools
 import hashlib
 import os
 import subprocess
 from pathlib import Path
 
-from .unit import ROOT, SetupError
+from .discovery import BUNDLES
+from .unit import BUILD, ROOT, SetupError
+
+BUILT_TESTS = (*BUNDLES, f"{BUILD}/fuzz-host", f"{BUILD}/soak-runs")
 
 
 def fingerprint(records: Path) -> str:
-    """Of the program and of every file that git does not ignore. A commit does not change it."""
+    """Of the program, the built tests and all unignored files. A commit does not change it."""
     program = Path(os.environ["REPRISE"])
     if not program.is_file():
         raise SetupError(f"{program} is missing: .ci/build makes it")
@@ -18,7 +22,7 @@ def fingerprint(records: Path) -> str:
     if listing.returncode != 0:
         raise SetupError(f"git can't list the work tree: {os.fsdecode(listing.stderr).strip()}")
     digest = hashlib.sha256(content(program))
-    for name in sorted(set(listing.stdout.split(b"\0"))):
+    for name in sorted({*listing.stdout.split(b"\0"), *map(os.fsencode, BUILT_TESTS)}):
         file = ROOT / os.fsdecode(name)
         if file.is_relative_to(records):
             continue
@@ -31,5 +35,12 @@ def fingerprint(records: Path) -> str:
 
 
 def content(file: Path) -> bytes:
+    status = file.stat()
+    return digest_of(file, (status.st_ino, status.st_size, status.st_ctime_ns))
+
+
+@functools.cache
+def digest_of(file: Path, version: tuple[int, ...]) -> bytes:
+    """The queue asks after every unit, so each version of a file is read only once."""
     with file.open("rb") as stream:
         return hashlib.file_digest(stream, "sha256").digest()

@@ -37,20 +37,22 @@ def main() -> int:
     print(f"{len(due)} of {len(units)} units have not passed on this code.")
     pool = Pool(options.jobs, records.running)
     results = []
+    has_changed = False
     for result in pool.run(due, options.minutes * 60):
-        records.add(result, code)
+        has_changed = has_changed or fingerprint(records.directory) != code
+        is_void = has_changed and result.verdict == Verdict.PASSED
+        records.add(result, "unknown" if is_void else code)
         report.announce(replace(result, log=records.log(result.unit)))
         results.append(result)
 
     report.show_failures(results)
     failed = [unit for unit in units if records.verdict(unit, code) == Verdict.FAILED]
-    if failed:
-        print("\nFailed on this code:")
-    for unit in failed:
-        print(f"✘ {unit.name}: {os.path.relpath(records.log(unit))}")
+    earlier = [unit for unit in units if records.has_failed(unit) and unit not in failed]
+    show_failed("Failed on this code:", failed, records)
+    show_failed("Failed on other code, and not run since:", earlier, records)
     report.show_totals(results, time.monotonic() - began)
-    if fingerprint(records.directory) != code:
-        print("The code has changed meanwhile: the next queue runs these units again.")
+    if has_changed:
+        print("The code has changed meanwhile: units that passed since then count as not run.")
     show_numbers(units, records, code)
     if pool.interruption:
         return 128 + pool.interruption
@@ -90,6 +92,13 @@ def show_list(units: list[Unit], records: Records, code: str) -> None:
             earlier = "" if verdict else f"{record.verdict} on other code, "
             line += f" ({earlier}{when}, {record.wall:.0f} s, processor {record.processor:.0f} s)"
         print(line)
+
+
+def show_failed(heading: str, units: list[Unit], records: Records) -> None:
+    if units:
+        print(f"\n{heading}")
+    for unit in units:
+        print(f"✘ {unit.name}: {os.path.relpath(records.log(unit))}")
 
 
 def show_numbers(units: list[Unit], records: Records, code: str) -> None:

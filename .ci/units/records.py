@@ -35,6 +35,8 @@ class Records:
             return {name: Record(**it) for name, it in json.loads(self.file.read_text()).items()}
         except FileNotFoundError:
             return {}
+        except OSError as error:
+            raise SetupError(f"can't read {self.file}: {error.strerror}") from error
         except (AttributeError, TypeError, ValueError) as error:
             raise SetupError(f"{self.file} is damaged; remove it to start anew: {error}") from error
 
@@ -60,6 +62,10 @@ class Records:
     def verdict(self, unit: Unit, code: str) -> Verdict | None:
         record = self.last.get(unit.name)
         return Verdict(record.verdict) if record and record.code == code else None
+
+    def has_failed(self, unit: Unit) -> bool:
+        """When it last ran, on whatever code."""
+        return unit.name in self.last and self.last[unit.name].verdict == Verdict.FAILED.value
 
     def log(self, unit: Unit) -> Path:
         return self.directory / "logs" / unit.log_name

@@ -44,6 +44,8 @@ def test_every_real_unit_loads():
     plan = [sys.executable, "-B", "-m", "pytest", "--setup-plan", "-q", "-m", "soak or matrix"]
     done = subprocess.run(plan, cwd=ROOT, capture_output=True, text=True, timeout=300)
     assert done.returncode == 0, done.stdout[-5000:] + done.stderr
+    checks = [*plan[:-2], *ROOT.glob("Acceptance/release/check_*.py")]
+    subprocess.run(checks, cwd=ROOT, check=True, timeout=300)
     commands = ["make", "--dry-run", "fuzz-host", "soak-runs", "package", "RUNS=changes 5 1"]
     printed = subprocess.check_output(commands, cwd=ROOT, text=True)
     assert "soak-runs changes 5 1" in printed
@@ -196,3 +198,53 @@ def test_bad_options_and_damaged_records_are_refused(repository):
         assert repository.run(".ci/soak", option)[0] == 2
     repository.write(".build/soak/records.json", "{")
     assert "is damaged" in repository.summary(*SOAK)
+    assert "Not a directory" in repository.summary(*SOAK, REPRISE_SOAK_DIR="Makefile")
+    assert repository.summary(*SOAK, REPRISE_SOAK_DIR="Makefile").startswith("1: .ci/soak: ")
+
+
+@pytest.mark.parametrize(
+    "built",
+    [
+        "release/reprisePackageTests.xctest",
+        "acceptance/debug/AcceptancePackageTests.xctest",
+        "release/soak-runs",
+        "release/fuzz-host",
+    ],
+)
+def test_a_pass_does_not_hold_for_a_rebuilt_test(repository, built):
+    repository.suite("M.ATests")
+    assert repository.summary(*SOAK) == "0: 1 passed, 0 failed, 0 not run"
+    with open(repository.root / ".build" / built, "a") as file:
+        file.write("\n# rebuilt\n")
+    assert states(repository, "--only=ATests") == {"M.ATests": "not run"}
+
+
+def test_a_pass_after_an_edit_does_not_count_for_the_earlier_code(repository):
+    repository.suite("M.ATests", "touch mended; pass a")
+    repository.suite("M.BTests", "test -e mended || exit; pass a")
+    repository.run(*SOAK)
+    (repository.root / "mended").unlink()
+    assert repository.summary(".ci/soak", "--only=BTests") == "1: 0 passed, 1 failed, 0 not run"
+
+
+def test_an_edit_does_not_hide_a_failure(repository):
+    repository.suite("M.ATests", "exit 1")
+    repository.run(*SOAK)
+    repository.write("new-file", "")
+    lines = repository.run(*SOAK, "--minutes=0")[1]
+    heading = lines.index("Failed on other code, and not run since:")
+    assert lines[heading + 1] == "✘ M.ATests: .build/soak/logs/M.ATests.log"
+
+
+@pytest.mark.parametrize("cell", ["a-z", "wal-removed", "z-a+"])
+def test_a_listed_name_selects_its_unit(repository, cell):
+    module = f"""
+        import pytest
+
+        @pytest.mark.soak
+        @pytest.mark.parametrize("cell", ["{cell}", "other"])
+        def test_cell(cell): pass
+    """
+    repository.write("Acceptance/test_a.py", module)
+    name = f"Acceptance/test_a.py::test_cell[{cell}]"
+    assert list(states(repository, f"--only={name}")) == [name]
