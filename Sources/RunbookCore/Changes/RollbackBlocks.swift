@@ -18,7 +18,7 @@ extension PlanIndex {
     }
   }
 
-  private func rollbackBlock(of id: TaskID) -> Instance? {
+  func rollbackBlock(of id: TaskID) -> Instance? {
     guard let step = step(id.step), let path = step.rollbackBlock ?? step.undoneBy,
       let node = node(named: path)
     else { return nil }

@@ -61,11 +61,23 @@ extension RunState {
   /// skipped, or the change would count as still in place.
   package func mayUndo(_ id: TaskID, despite barrier: [Instance]) -> Bool {
     if isBeyond(barrier, id.instance) { return true }
-    guard let last = tasks[id]?.attempts.last, attempts[last]?.attempt.purpose == .rollback,
-      index.step(id.step)?.isUndoneAtEnd != true
-    else { return false }
-    return index.ancestry(of: id.instance).dropFirst().contains {
+    let scopes = index.ancestry(of: id.instance).dropFirst().filter {
       rollbacks[$0] == .underway || rollbacks[$0] == .failed
+    }
+    guard let scope = scopes.last, hasTriedUndo(id) else { return false }
+    // A temporary change around a crossed point is undone when its block ends.
+    return index.step(id.step)?.isUndoneAtEnd != true
+      || !barrier.contains { index.encloses(scope, $0) }
+  }
+
+  /// Whether the task's rollback, or any step of its `rollback` block, has started since it last went forward.
+  private func hasTriedUndo(_ id: TaskID) -> Bool {
+    let members = index.rollbackBlock(of: id).flatMap { block in
+      index.node(named: block.path).map { tasks(in: $0, block) }
+    }
+    return (members ?? [id]).compactMap { tasks[$0] }.contains { task in
+      task.attempts.dropFirst(task.attemptsBeforeRerun).last.flatMap { attempts[$0] }?.attempt
+        .purpose == .rollback
     }
   }
 
