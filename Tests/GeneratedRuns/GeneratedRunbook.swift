@@ -379,12 +379,31 @@ extension GeneratedRunbook {
   package struct Needs: Sendable {
     package var everywhere: Set<String> = []
     package var here: Set<String> = []
+    /// The steps of each earlier phase that stops at a failure. A host has the marks of all, or of none.
+    package var allOrNone: [Set<String>] = []
   }
 
-  package var needs: [String: Needs] {
+  /// - Parameter blocked: the steps whose preceding reboot has failed. They count like hopeless ones.
+  package func needs(blocked: Set<String> = []) -> [String: Needs] {
     var result: [String: Needs] = [:]
-    Self.collect(body, Needs(), isRolling: false, &result)
+    Self.collect(Self.spoiling(blocked, in: body), Needs(), isRolling: false, &result)
     return result
+  }
+
+  private static func spoiling(_ names: Set<String>, in nodes: [Node]) -> [Node] {
+    nodes.map { node in
+      switch node {
+      case .step(var step):
+        if names.contains(step.name) { step.isHopeless = true }
+        return .step(step)
+      case .phase(let name, let policy, let isApplied, let nodes):
+        return .phase(name, policy, isApplied: isApplied, spoiling(names, in: nodes))
+      case .parallel(let nodes): return .parallel(spoiling(names, in: nodes))
+      case .rolling(let size, let mayFail, let nodes):
+        return .rolling(size, mayFail: mayFail, spoiling(names, in: nodes))
+      case .firstOf(let nodes): return .firstOf(spoiling(names, in: nodes))
+      }
+    }
   }
 
   private static func collect(
@@ -400,6 +419,11 @@ extension GeneratedRunbook {
       case .rolling(_, _, let nodes): collect(nodes, needs, isRolling: true, &result)
       case .firstOf(let nodes):
         for node in nodes { collect([node], needs, isRolling: isRolling, &result) }
+      }
+      if case .phase(_, .stop, _, let nodes) = node {
+        var names: Set<String> = []
+        for case .step(let step) in nodes where !step.isLocal && !step.isConfirm { names.insert(step.name) }
+        needs.allOrNone.append(names)
       }
       let certain = steps(surelyDoneBy: node)
       if isRolling { needs.here.formUnion(certain) } else { needs.everywhere.formUnion(certain) }

@@ -59,6 +59,7 @@ package final class SimulatedWorld: Sendable {
   }
 
   private let state = Mutex(State())
+  private let runbook: GeneratedRunbook
   private let needs: [String: GeneratedRunbook.Needs]
   private let appliers: [String: Set<String>]
   private let wantsLock: Bool
@@ -66,7 +67,8 @@ package final class SimulatedWorld: Sendable {
   private let fault: Fault?
 
   package init(_ runbook: GeneratedRunbook, fault: Fault? = nil) {
-    needs = runbook.needs
+    self.runbook = runbook
+    needs = runbook.needs()
     appliers = runbook.appliers
     wantsLock = runbook.hasLock
     pointsOfNoReturn = Set(runbook.steps.filter { $0.isKept && $0.isPointOfNoReturn }.map(\.name))
@@ -96,7 +98,10 @@ package final class SimulatedWorld: Sendable {
   }
 
   /// Sees an action start.
-  package func witness(_ call: SimulatedFleet.Call, isIntended: Bool) {
+  ///
+  /// - Parameter blocked: the steps whose preceding reboot has failed so far.
+  package func witness(_ call: SimulatedFleet.Call, isIntended: Bool, blocked: Set<String> = []) {
+    let needs = blocked.isEmpty ? needs : runbook.needs(blocked: blocked)
     state.withLock { state in
       func report(_ oracle: Violation.Oracle, _ text: String) {
         state.violations.append(Violation(oracle, "\(call.title) on \(call.host) \(text)"))
@@ -126,6 +131,9 @@ package final class SimulatedWorld: Sendable {
         for host in Self.hosts + ["local"] {
           state.protected[host, default: []].formUnion(needed.everywhere)
         }
+      }
+      for phase in needed.allOrNone where !phase.isDisjoint(with: state.marks[call.host] ?? []) {
+        needed.here.formUnion(phase)
       }
       let lacks =
         needed.here.subtracting(state.marks[call.host] ?? [])

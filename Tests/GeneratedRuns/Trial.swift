@@ -60,10 +60,7 @@ package struct Trial: Sendable {
     let broken = try await run(interruptions)
     guard broken.violations.isEmpty else { return broken.violations }
     // A reboot that its host has forgotten fails once its time is up, and the failure policy applies.
-    let hasLostReboot = broken.state.attempts.values.contains {
-      Self.isLostReboot($0, broken.state) && broken.state.tasks[$0.task]?.hasFailed == true
-    }
-    if hasLostReboot, broken.outcome != nil { return [] }
+    if !Self.blockedSteps(broken.state).isEmpty, broken.outcome != nil { return [] }
     guard broken.outcome == whole.outcome, broken.marks == whole.marks else {
       return [
         Violation(
@@ -74,11 +71,17 @@ package struct Trial: Sendable {
     return []
   }
 
+  /// The steps whose preceding reboot was lost, and has failed.
+  private static func blockedSteps(_ state: RunState) -> Set<String> {
+    let lost = state.attempts.values.filter { isLostReboot($0, state) && state.tasks[$0.task]?.hasFailed == true }
+    return Set(lost.compactMap { $0.task.step.split(separator: "before-").last.map(String.init) })
+  }
+
   /// A reboot that timed out after its host had lost the run's directory.
   private static func isLostReboot(_ attempt: AttemptState, _ state: RunState) -> Bool {
-    guard case .reboot? = state.index.step(attempt.task.step)?.action else { return false }
-    return attempt.end == .stopped(timedOut: true)
-      && attempt.directoryID != state.hosts[attempt.task.target]?.directoryID
+    guard attempt.end == .stopped(timedOut: true), case .reboot? = state.index.step(attempt.task.step)?.action
+    else { return false }
+    return attempt.directoryID != state.hosts[attempt.task.target]?.directoryID
   }
 
   private static func text(_ report: Report) -> String {
@@ -110,11 +113,14 @@ package struct Trial: Sendable {
       journalFault == nil
       ? MemoryJournal(MemoryJournal.Contents(state: RunState(plan: plan, binding: binding)))
       : MemoryJournal(fault: journalFault)
+    let hasReboots = runbook.steps.contains { $0.prelude == "reboot" }
     let fleet = SimulatedFleet(
       seed: choices.next(), fault: fleetFault, answer: { world.behave($0.plain, $1) }
     ) {
       call in
-      world.witness(call.plain, isIntended: journal.contents.intents[call.key] != nil)
+      world.witness(
+        call.plain, isIntended: journal.contents.intents[call.key] != nil,
+        blocked: hasReboots ? journal.contents.state.map(Self.blockedSteps) ?? [] : [])
     }
     if case .losesAHost? = fault { fleet.setReachable("db2", false) }
     var simulation = Simulation(plan, binding: binding, fleet: fleet)

@@ -13,11 +13,27 @@ struct OutageBook: Sendable {
   fileprivate var pending: [TaskID] = []
   /// Every prefix of the batch of a failure.
   private var batches: Set<[Int]> = []
+  /// The hosts that each block has stranded.
+  var stranded: [Instance: Outage] = [:]
+  /// Each scope's outage as its statements see it, with the hosts stranded before them.
+  var atStatements: [Instance: [Int: Outage]] = [:]
 
   /// Whether the book is up to date and has an outage.
   var knowsOfAny: Bool { pending.isEmpty && !outages.isEmpty }
 
   func hasFailure(in batch: [Int]) -> Bool { batches.contains(batch) }
+
+  /// Forgets who is stranded in the blocks around a place where something has happened.
+  mutating func noteProgress(at place: Instance, in index: PlanIndex) {
+    if atStatements.isEmpty, stranded.isEmpty { return }
+    for node in sequence(first: index.node(named: place.path) ?? 0, next: { index[$0].parent }) {
+      for depth in 0...place.batch.count {
+        let block = Instance(index[node].name, batch: Array(place.batch.prefix(depth)))
+        stranded[block] = nil
+        atStatements[block] = nil
+      }
+    }
+  }
 
   mutating func note(_ failure: TaskID) {
     pending.append(failure)
@@ -71,7 +87,6 @@ extension RunState {
     -> Outage
   {
     var outage: Outage = Outage()
-    var steps: [Set<[Target]>] = []
     for (rolling, failures) in failures {
       if let rolling, case let hosts = excludedHosts(of: rolling, known),
         hosts.count <= mayFail(in: rolling) ?? 0
@@ -79,12 +94,10 @@ extension RunState {
         outage.hosts.formUnion(hosts)
       } else {
         outage.hosts.formUnion(failures.hosts)
-        steps.append(failures.ofSteps)
+        outage.failedSteps.formUnion(failures.ofSteps)
       }
     }
-    outage.isWhole = steps.joined().contains { hosts in
-      hosts.allSatisfy { $0.name.map(outage.hosts.contains) ?? true }
-    }
+    outage.isWhole = outage.exhaustsAStep
     return outage
   }
 }

@@ -4,8 +4,27 @@ package struct Outage: Hashable, Sendable {
   var hosts: Set<String> = []
   /// A local step failed, or a failed step has no host left. No further action of the scope starts.
   var isWhole = false
+  /// The hosts of each step that has failed in the scope.
+  var failedSteps: Set<[Target]> = []
+
+  var exhaustsAStep: Bool { failedSteps.contains { $0.allSatisfy { $0.name.map(hosts.contains) ?? true } } }
 
   func contains(_ host: String?) -> Bool { isWhole || host.map(hosts.contains) ?? false }
+
+  /// - Parameter host: nil for a local step.
+  mutating func insert(_ host: String?) {
+    if let host { hosts.insert(host) } else { isWhole = true }
+  }
+
+  mutating func formUnion(_ other: Outage) {
+    hosts.formUnion(other.hosts)
+    isWhole = isWhole || other.isWhole || !other.hosts.isEmpty && exhaustsAStep
+  }
+
+  /// What an outage inside a batch means outside it. An item of a `for` has no hosts, and confines nothing.
+  func confined(to batch: [String]?) -> Outage {
+    batch.map { Outage(hosts: Set($0.filter { contains($0) })) } ?? self
+  }
 }
 
 extension PlanIndex.Node {
@@ -22,15 +41,14 @@ extension RunState {
   package mutating func isExcluded(_ node: Int, batch: [Int], on host: String? = nil) -> Bool {
     // Older plans continue on all hosts.
     guard plan.leavesFailedHostsOut ?? false else { return false }
-    let known = outages()
-    if known.isEmpty { return false }
+    if outages().isEmpty { return false }
     var acts = index[node].acts
     var piece: Instance?
     for (child, parent, scope) in surroundings(of: node, batch: batch) {
       switch index[parent].kind {
       case .parallel(let after): acts = acts || comesAfterAction(child, in: parent, after)
       case _ where index[parent].continuesOnFailure:
-        guard acts, let outage = known[scope], outage.contains(host) else { continue }
+        guard acts, case let outage = outage(in: scope, before: child), outage.contains(host) else { continue }
         // A host that has already acted in a block finishes that block, despite a failure outside it.
         guard let piece else { return true }
         if outage.isWhole, !hasActed(in: piece) { return true }
@@ -78,17 +96,29 @@ extension RunState {
 
   /// Whether a scope that continued after a failure has work left for a resume on `host` (nil: on any host).
   mutating func isUnfinished(_ scope: Instance, on host: String?) -> Bool {
-    let known = outages()
-    guard let outage = known[scope] else { return false }
+    guard !outages().isEmpty, let node = index.node(named: scope.path), index[node].continuesOnFailure
+    else { return false }
+    let outage = outage(in: scope)
     return outage.isWhole || (host.map(outage.hosts.contains) ?? !outage.hosts.isEmpty)
   }
 
   /// The hosts of a `rolling` on which a task or its rollback failed (they may still be out of
-  /// a load balancer), and all hosts of a batch that can't continue at all. A retried host
+  /// a load balancer), its stranded hosts, and all hosts of a batch that can't continue at all. A retried host
   /// counts only if it fails again.
   package mutating func excludedHosts(of rolling: Instance, batches: Int = .max) -> Set<String> {
     let known = outages()
-    return excludedHosts(of: rolling, known, batches: batches)
+    var hosts = excludedHosts(of: rolling, known, batches: batches)
+    guard let node = index.node(named: rolling.path) else { return hosts }
+    for (position, iteration) in (iterations[rolling] ?? []).prefix(batches).enumerated() {
+      let batch = rolling.iteration(at: position)
+      guard known[batch] != nil else { continue }
+      // A host that was excluded from the whole `rolling` has not dropped out of it.
+      for host in outage(in: batch).confined(to: iteration.hosts).hosts
+      where !hosts.contains(host) && !isExcluded(node, batch: rolling.batch, on: host) {
+        hosts.insert(host)
+      }
+    }
+    return hosts
   }
 
   func excludedHosts(

@@ -25,6 +25,7 @@ struct ScheduleCache: Sendable {
 
   mutating func invalidate(after event: Event, in index: PlanIndex) {
     if !event.keepsUndoOrder { undoQueues = [:] }
+    if let place = event.advancedPlace { outages?.noteProgress(at: place, in: index) }
     switch event {
     case .ownerTook, .taskReopened, .conditionReopened, .scopeReopened, .rollbackSkipped, .adopted,
       .hostAbandoned, .approvalLapsed:
@@ -44,6 +45,21 @@ struct ScheduleCache: Sendable {
 }
 
 extension Event {
+  /// The step or block whose progress the event records.
+  fileprivate var advancedPlace: Instance? {
+    switch self {
+    case .attemptStarted(let id, _), .taskEnded(let id, _), .rollbackTaskEnded(let id, _),
+      .confirmed(let id, _, _), .denied(let id, _, _), .doubtSettled(let id, _, _):
+      id.instance
+    case .scopeLeftOut(let place), .stepLeftOut(let place), .omitted(let place),
+      .stepStarted(let place, _),
+      .stepFailed(let place, _), .batchesFixed(let place, _), .itemsFixed(let place, _, _),
+      .rollbackStarted(let place), .rollbackEnded(let place, _):
+      place
+    default: nil
+    }
+  }
+
   /// Whether the event is part of a rollback's normal progress, and so can't change what is left to undo.
   fileprivate var keepsUndoOrder: Bool {
     switch self {

@@ -1,0 +1,138 @@
+import RunbookTestSupport
+import Testing
+
+@testable import RunbookCore
+@testable import RunbookRehearsal
+
+@Suite("Under `continue`, a failure on one host stops a nested block for the others")
+struct StrandedHostTests {
+  private let world = ChangingWorld()
+
+  /// `stop` fails on db1.
+  private func failedRun(_ body: String, alsoFailing others: String...) async throws -> Simulation {
+    let text = ["stop", "backup", "wipe"].reduce(body) {
+      $0.replacing($1.uppercased(), with: "step \($1) on db { run `\($1)` rollback `-\($1)` }")
+    }
+    let run = try world.simulate(text)
+    world.answer("find", "db2")
+    world.fail(["stop@db1"] + others)
+    #expect(try await run.drive() == .ended(.failed))
+    return run
+  }
+
+  private func hosts(of script: String) -> [String] {
+    world.log.filter { $0.hasPrefix(script + "@") }.map { String($0.dropFirst(script.count + 1)) }
+      .sorted()
+  }
+
+  @Test(arguments: [
+    "phase p { STOP BACKUP }",
+    "phase p { phase q { STOP } BACKUP }",
+    "phase p { on failure continue\nphase q { STOP BACKUP } }",
+    "phase p { STOP step ready on db { check `ready` } }",
+    "phase p { STOP step dump { run `dump` rollback `-dump` } }",
+    "phase p { STOP rolling db by 1 { BACKUP } }",
+    #"for item in ["a", "b"] { STOP }"#,
+    "rolling db by 2 { STOP BACKUP }",
+    "parallel { STOP step backup on db after stop { run `backup` rollback `-backup` } }",
+    """
+    hosts one is "db1"
+    STOP
+    rolling db by 1 { step move on one { run `move` rollback `-move` } BACKUP }
+    """,
+    """
+    hosts one is "db1"
+    phase p {
+      STOP
+      step find on one { output name from `find` }
+      hosts leader in db from output name
+      step backup on leader { run `backup` rollback `-backup` }
+    }
+    """,
+    """
+    hosts one is "db1"
+    STOP
+    phase p { step out on db { run `out` rollback `in` } step move on one { run `move` rollback `-move` } BACKUP }
+    """,
+  ])
+  func theyGetNoFurtherChangeUntilTheyHaveFinishedIt(_ block: String) async throws {
+    let run = try await failedRun(
+      "on failure continue\n\(block)\nWIPE step look on db { check `look` }")
+    #expect(hosts(of: "wipe") == [])
+    #expect(world.probes.contains("look@db2"))
+    #expect(await run.state.excludedTasks.contains { $0.step == "wipe" && $0.host != "db1" })
+    world.fail()
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(world.log.suffix(3).sorted() == ["wipe@db1", "wipe@db2", "wipe@db3"])
+  }
+
+  @Test(arguments: [
+    ("phase p { BACKUP STOP }", ["db2", "db3"]),
+    ("phase p { on failure continue\nSTOP BACKUP }", ["db2", "db3"]),
+    ("phase p { on failure rollback\nSTOP BACKUP }", ["db2", "db3"]),
+    (
+      "parallel { phase p { on failure rollback\nSTOP BACKUP } step look { check `look` } }",
+      ["db2", "db3"]
+    ),
+    ("input full = false\nphase p { STOP phase q when full { BACKUP } }", ["db2", "db3"]),
+    ("phase p { STOP step tell { run `tell` rollback `-` on failure continue } }", ["db2", "db3"]),
+    (
+      "STOP phase p { rolling db by 1 { step tell { run `tell` rollback `-` } BACKUP } }",
+      ["db2", "db3"]
+    ),
+    (#"phase p { STOP step move on db where name == "db2" { run `move` rollback `-` } }"#, ["db3"]),
+    ("rolling db by 2 { STOP }", ["db2"]),
+    (
+      "rolling db by 2 { on failure continue up to 2\nphase p { STOP step tell { check `tell` } } }",
+      ["db3"]
+    ),
+  ])
+  func hostsThatMissedNothingGoOn(_ block: String, _ wiped: [String]) async throws {
+    _ = try await failedRun("on failure continue\n\(block)\nWIPE")
+    #expect(hosts(of: "wipe") == wiped)
+  }
+
+  @Test func aRollbackThatStopsHalfwayStrandsThemToo() async throws {
+    _ = try await failedRun(
+      "on failure continue\nphase p { on failure rollback\nBACKUP STOP } WIPE",
+      alsoFailing: "-stop@db1")
+    #expect(hosts(of: "-backup") == [] && hosts(of: "wipe") == [])
+  }
+
+  @Test func aStepThatFailsOnAllOtherHostsHoldsBackLocalSteps() async throws {
+    _ = try await failedRun(
+      """
+      on failure continue
+      phase p { STOP step move on db where name == "db2" { run `move` rollback `-` } }
+      BACKUP
+      step drop { run `drop` rollback `-drop` }
+      """, alsoFailing: "backup@db3")
+    #expect(hosts(of: "backup") == ["db3"] && hosts(of: "drop") == [])
+  }
+
+  @Test func aMissedLocalStepHoldsBackLocalSteps() async throws {
+    _ = try await failedRun(
+      """
+      on failure continue
+      phase p { STOP step dump { run `dump` rollback `-dump` } }
+      step drop { run `drop` rollback `-drop` }
+      """)
+    #expect(hosts(of: "drop") == [])
+  }
+
+  @Test(arguments: ["", "in parallel up to 1"], [1, 2])
+  func theyStayDrainedAndCountAsDroppedOut(_ width: String, _ limit: Int) async throws {
+    let run = try await failedRun(
+      """
+      rolling db by 2 \(width) {
+        on failure continue up to \(limit)
+        step drain on db { run `out` rollback at end `in` }
+        phase p { STOP BACKUP }
+      }
+      """)
+    #expect(hosts(of: "in") == (limit == 2 ? ["db3"] : []))
+    world.fail()
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(hosts(of: "in") == ["db1", "db2", "db3"] && hosts(of: "backup") == hosts(of: "in"))
+  }
+}
