@@ -19,6 +19,8 @@ struct DispensableHosts {
     var left: Set<String> = []
     for group in state.plan.groups where group.isDispensable == true {
       let hosts = state.pool(of: group.id)
+      // With no host left to answer there is nothing to decide, and every failing task would scan all others.
+      if hosts.allSatisfy({ Participation(of: .host($0), in: state).isGivenUp }) { continue }
       let unreachable = hosts.filter { host in
         owner.giveUpCauses[.host(host)] == .unreachable
           && Participation(of: .host(host), in: state).isGivenUp
