@@ -177,10 +177,7 @@ final class RehearsedHosts: Sendable {
     _ step: Step, _ place: TestCase.Place, _ key: AttemptKey
   ) -> SimulatedFleet.Result {
     let purpose = purpose(key) ?? .forward
-    let isIdle =
-      if purpose == .rollback, step.undoneBy == nil, case .code(let code, _) = step.rollback { code.isIdle } else {
-        false
-      }
+    let isIdle = purpose == .rollback && undoesNothing(step)
     let text = step.outputs.first { $0.source == nil }.map { output($0, place) } ?? ""
     return state.withLock { state in
       let accident = state.accident.flatMap {
@@ -219,6 +216,12 @@ final class RehearsedHosts: Sendable {
       }
       return result
     }
+  }
+
+  /// Whether the step's rollback, or every step of its `rollback` block, has only idle code.
+  private func undoesNothing(_ step: Step) -> Bool {
+    let undoers = step.undoneBy.map { block in steps.values.filter { $0.rollbackBlock == block } } ?? [step]
+    return undoers.allSatisfy { if case .code(let code, _) = $0.rollback { code.isIdle } else { false } }
   }
 
   private static func status(_ answers: [TestCase.Answer], _ number: Int) -> Int {

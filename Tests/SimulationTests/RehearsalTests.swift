@@ -107,6 +107,8 @@ struct RehearsalTests {
     var isPossible: (Step) -> Bool
     var make: (inout Step) -> Void
     var found: String
+    /// It is also planted into the steps of the `rollback` block that undoes the step.
+    var reachesBlock = false
   }
 
   /// The fault is planted into each rollback that is code.
@@ -117,7 +119,7 @@ struct RehearsalTests {
         guard case .code = step.rollback else { return false }
         return step.changesHost && !(step.isApply ?? false)
       }, make: { $0.rollback = .code(Code(text: "true", origin: $0.origin), checks: []) },
-      found: "its changes remain")
+      found: "its changes remain", reachesBlock: true)
     _ = try await plant(fault, in: runbook)
   }
 
@@ -175,7 +177,11 @@ struct RehearsalTests {
     plan.forEachStep { if fault.isPossible($0) { steps.append($0.path) } }
     for step in steps {
       var isFound = false
-      for rehearsal in try runbook.rehearsals(plan.changing(step, fault.make)) where !isFound {
+      var faulty = plan.changing(step, fault.make)
+      if fault.reachesBlock, let block = PlanIndex(plan).step(step)?.undoneBy {
+        plan.forEachStep { if $0.rollbackBlock == block { faulty = faulty.changing($0.path, fault.make) } }
+      }
+      for rehearsal in try runbook.rehearsals(faulty) where !isFound {
         let examination = try await Examination(rehearsal, of: step)
         isFound = examination.findings.contains {
           $0.isError && $0.step == step && $0.text.contains(fault.found)

@@ -36,7 +36,7 @@ struct RehearsedRunbook: CustomTestStringConvertible {
     isSoak
       || [
         "hello", "precheck", "validate", "canary", "migrate", "offboard", "rolling-restart",
-        "rotate-certificate",
+        "rotate-certificate", "playbook",
       ].contains($0.name)
   }
 
