@@ -201,6 +201,17 @@ struct ConnectionTests {
     }
   }
 
+  @Test(.timeLimit(.minutes(2)))
+  func aStepThatAHostMissesForEveryItemIsNamedOnce() async throws {
+    try await Site.run(hosts: 1) { site in
+      try site.writeRunbook(
+        "work", "for x in [\"a\", \"b\"] { on failure continue\nstep look on all { check `true` } }")
+      site.servers[0].stop()
+      let failed = try await site.reprise("run", "work", "--reconnect-for", "1s")
+      #expect(failed.status == 1 && failed.text.contains("missed  look\n"), "\(failed.text)")
+    }
+  }
+
   /// A later owner greets it first, and goes on without it.
   @Test(.timeLimit(.minutes(2)))
   func aHostThatIsDownAndHasNoWorkLeftIsNoObstacle() async throws {

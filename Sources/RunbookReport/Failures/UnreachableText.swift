@@ -48,7 +48,9 @@ struct UnreachableText {
     line.append(" can't be reached: " + (isAlone ? entries[0].reason : likeness.reason))
     var lines = [line]
     if !likeness.missed.isEmpty {
-      lines.append(CheckText.line("missed", Words.list(likeness.missed)))
+      // A step in a loop is missed once for each item.
+      var named: Set<StepPath> = []
+      lines.append(CheckText.line("missed", Words.list(likeness.missed.filter { named.insert($0).inserted })))
     }
     if let remedy = isAlone ? entries[0].remedy : likeness.remedy {
       lines.append(CheckText.line("do", remedy))
