@@ -68,6 +68,8 @@ struct LoopCostTests {
       var fresh = state
       fresh.cache = ScheduleCache()
       try #require(state.outages() == fresh.outages(), "\(fact.event)")
+      try #require(
+        state.outage(in: Instance("")) == fresh.outage(in: Instance("")), "\(fact.event)")
     }
   }
 }

@@ -1,8 +1,8 @@
-import GeneratedRuns
 import RunbookTestSupport
 import Synchronization
 import Testing
 
+@testable import GeneratedRuns
 @testable import RunbookCore
 @testable import RunbookEngine
 @testable import RunbookRehearsal
@@ -132,11 +132,11 @@ struct NoReturnTests {
       else { continue }
       let (plan, binding) = try runbook.compile()
       let world = SimulatedWorld(runbook)
-      let fleet = SimulatedFleet(answer: world.behave)
+      let fleet = SimulatedFleet(answer: { world.behave($0.plain, $1) })
       var simulation = Simulation(plan, binding: binding, fleet: fleet)
       simulation.files = SimulatedFiles()
       simulation.answerEverything()
-      _ = try await simulation.drive()
+      try #require(try await simulation.drive() == .ended(.succeeded), "\(runbook.text)")
       let complete = world.now.traces
       guard try await simulation.rollBack() == .ended(.failed) else { continue }
       halted += 1

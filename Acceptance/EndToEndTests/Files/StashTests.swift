@@ -76,6 +76,8 @@ struct StashTests {
     #expect(kept == "first\nsecond\n")
     // What stands in the way of what comes back is moved aside, too.
     _ = try await place.shell("echo third > in/data/file")
+    // BusyBox knows no creation times, and tells a file from the run's own only if seconds lie between them.
+    _ = try await place.shell("[ \"$(stat -c %W .)\" -gt 0 ] || touch -t 202001010000 in/data/file")
     #expect(try await place.reprise("rollback", "aside").status == 75)
     let undone = try await place.reprise("resume", "aside", "--rerun", "aside")
     #expect(undone.status == 0, "\(undone.text) \(undone.errorText)")
