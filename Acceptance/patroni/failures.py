@@ -7,6 +7,7 @@ for `STEP+`, when it first prints. From then on the test does only what the scre
 import json
 import re
 import shlex
+import signal
 import subprocess
 import tempfile
 import time
@@ -101,8 +102,8 @@ class Cell:
                 try:
                     for event in map(json.loads, engine.stdout):
                         if self.is_due(event) and not self.struck:
-                            self.fault.strike()
-                            self.struck = time.time()
+                            self.strike(engine)
+                        last = datetime.fromisoformat(event["time"]).timestamp()
                     engine.wait()
                 finally:
                     engine.kill()
@@ -110,6 +111,14 @@ class Cell:
             errors = screen.read()
         self.operator.read(errors + self.cluster.reprise("show", self.runbook, status=None).stdout)
         assert self.struck, f"the fault never fired: the run did not reach {self.step}"
+        assert last >= self.struck, "the fault came after the run had ended"
+
+    def strike(self, engine):
+        """Holds the engine still meanwhile: a short run could end before a slow fault takes effect."""
+        engine.send_signal(signal.SIGSTOP)
+        self.fault.strike()
+        self.struck = time.time()
+        engine.send_signal(signal.SIGCONT)
 
     def began(self, step):
         """When the run first started that step."""
