@@ -111,8 +111,12 @@ final class LoopbackEffects: EffectVenue {
     guard let state = try await state() ?? command.runbook?.compile(setting),
       let opening = command.opening(in: state, at: Timestamp(milliseconds: 0))
     else { return false }
+    // The program refuses an answer that it has already.
+    let open = opening.state.index.steps.filter {
+      opening.state.tasks[TaskID($0.path)]?.confirmedBy == nil
+    }
     let arguments =
-      command.arguments(answering: state.index.steps.compactMap { $0.askedValue?.name })
+      command.arguments(answering: open.compactMap { $0.askedValue?.name })
       + (command.verb == .run ? ["--runbooks", engine.directory] : [])
     let events = try await engine.eventCount()
     let reply = try await engine.drive(
