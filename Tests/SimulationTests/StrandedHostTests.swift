@@ -3,6 +3,7 @@ import Testing
 
 @testable import RunbookCore
 @testable import RunbookRehearsal
+@testable import RunbookReport
 
 @Suite("Under `continue`, a failure on one host stops a nested block for the others")
 struct StrandedHostTests {
@@ -27,6 +28,7 @@ struct StrandedHostTests {
 
   @Test(arguments: [
     "phase p { STOP BACKUP }",
+    "phase p { step halt on db { run `halt` rollback at end `start` } STOP }",
     "phase p { phase q { STOP } BACKUP }",
     "phase p { on failure continue\nphase q { STOP BACKUP } }",
     "phase p { STOP step ready on db { check `ready` } }",
@@ -108,6 +110,24 @@ struct StrandedHostTests {
       step drop { run `drop` rollback `-drop` }
       """, alsoFailing: "backup@db3")
     #expect(hosts(of: "backup") == ["db3"] && hosts(of: "drop") == [])
+  }
+
+  @Test func theyAreCheckedAgainAfterCatchingUp() async throws {
+    let run = try await failedRun(
+      "on failure continue\nphase p { STOP BACKUP } step look on db { check `look` } WIPE")
+    world.fail("look@db2")
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(hosts(of: "wipe") == ["db1", "db3"])
+  }
+
+  @Test func theLastLinesNameThem() async throws {
+    let state = try await failedRun("on failure continue\nphase p { STOP BACKUP } WIPE").state
+    let text = ClosingText(
+      state, status: .ended(.failed), clock: .utc, commands: Commands(),
+      now: .init(milliseconds: 0), evidence: .init()
+    ).lines.rendered(.plain)
+    #expect(text.contains("left unfinished when their block stopped: db2 and db3"), "\(text)")
+    #expect(!text.contains("other"), "\(text)")
   }
 
   @Test func aMissedLocalStepHoldsBackLocalSteps() async throws {

@@ -326,7 +326,7 @@ extension RunState {
 
   /// The blocks around a statement, innermost first, each with the child that leads to the statement. For a
   /// `rolling`, `scope` is the batch.
-  private func surroundings(
+  func surroundings(
     of node: Int, batch: [Int]
   ) -> [(child: Int, parent: Int, scope: Instance)] {
     var result: [(child: Int, parent: Int, scope: Instance)] = []

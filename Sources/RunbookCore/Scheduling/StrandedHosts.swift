@@ -5,6 +5,33 @@
 ///     phase save { step stop on db { … } step backup on db { … } }
 ///     step wipe on db { … }
 extension RunState {
+  /// The stranded hosts on which nothing has failed, in the order of the inventory.
+  package var strandedHosts: [String] {
+    var state = self
+    var hosts: Set<String> = []
+    let known = state.outages()
+    for scope in known.keys { hosts.formUnion(state.outage(in: scope).hosts) }
+    for outage in known.values { hosts.subtract(outage.hosts) }
+    return binding.hosts.map(\.name).filter(hosts.contains)
+  }
+
+  /// The read-only tasks that have seen a stranded host. A resume repeats them once the host has caught up.
+  package var looksAtStrandedHosts: [TaskID] {
+    var state = self
+    let known = state.outages()
+    if known.isEmpty { return [] }
+    return tasks.values.filter(\.hasSucceeded).map(\.id).filter { id in
+      guard let node = index.node(of: id.step), let step = index.step(id.step), step.action == nil,
+        step.rollback == .notNeeded, !isUndone(id)
+      else { return false }
+      return surroundings(of: node, batch: id.batch).contains { child, parent, scope in
+        guard index[parent].continuesOnFailure else { return false }
+        let outage = state.outage(in: scope, before: child)
+        return outage != (known[scope] ?? Outage()) && (id.host == nil || outage.contains(id.host))
+      }
+    }
+  }
+
   /// The scope's outage, with the hosts that its blocks have stranded. It is whole if they have missed a local step.
   ///
   /// - Parameter statement: only the blocks before this one count.
@@ -139,7 +166,10 @@ extension RunState {
     for target in targets {
       guard let task = tasks[TaskID(place.path, on: target, batch: place.batch)] else { continue }
       if task.phase != .toCome { reach.hasBegun = true }
-      if task.phase == .toCome || isUndone(task.id) { reach.missed.insert(target.name) }
+      let awaitsEnd = step.isUndoneAtEnd == true && task.outcome == .done && task.undo == .none
+      if task.phase == .toCome || awaitsEnd || isUndone(task.id) {
+        reach.missed.insert(target.name)
+      }
       if task.hasFailed || task.isUndoneBadly { reach.hasStopped = true }
     }
     // A step also fails if all its hosts are excluded.

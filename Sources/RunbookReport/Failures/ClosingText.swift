@@ -280,7 +280,17 @@ package struct ClosingText {
   private var failures: [Line] {
     let lines = FailureText(situation, state, commands: commands).lines
     guard !lines.isEmpty else { return [] }
-    return lines + excludedTasks + droppedOut + (others.map { [$0] } ?? [])
+    return lines + stranded + excludedTasks + droppedOut + (others.map { [$0] } ?? [])
+  }
+
+  private var stranded: [Line] {
+    let hosts = state.strandedHosts
+    if hosts.isEmpty { return [] }
+    var line = Line()
+    line.append(ShownState.leftOut.glyph)
+    line.append(" left unfinished when their block stopped: ")
+    line.append(Words.list(hosts, most: 6), .strong)
+    return [line]
   }
 
   /// The tasks that `on failure continue` did not start because of an earlier failure.
@@ -321,7 +331,8 @@ package struct ClosingText {
     let siblings: [TaskState] = state.tasks.values.filter { steps.contains($0.id.step) }
     let failedHosts: Set<String> = Set(failed.compactMap(\.id.host))
     let others: Set<String> = Set(siblings.compactMap(\.id.host)).subtracting(failedHosts)
-    let good: Int = others.subtracting(siblings.filter { $0.undo != .none || !$0.hasSucceeded }.compactMap(\.id.host)).count
+    let good: Int = others.subtracting(state.strandedHosts)
+      .subtracting(siblings.filter { $0.undo != .none || !$0.hasSucceeded }.compactMap(\.id.host)).count
     let members: [String] = steps.compactMap { state.index.step($0)?.group }.flatMap { state.members(of: $0, at: nil) }
     let isAll: Bool = good == others.union(members).subtracting(failedHosts).count
     var line = Line()
