@@ -25,14 +25,17 @@ struct LabTests {
   }
 
   /// One query through a PgBouncer, as the site's programs make it.
-  func query(_ sql: String, by proxy: String = "10.0.0.11") throws -> String {
+  func query(
+    _ sql: String, by proxy: String = "10.0.0.11",
+    as user: (name: String, passwordVariable: String) = ("kb_app", "POSTGRES_APP_PASS")
+  ) throws -> String {
     let password = try LabMachine.on(
-      "install-01", ". /opt/keybuzz-installer/credentials/postgres.env; echo $POSTGRES_APP_PASS")
+      "install-01", ". /opt/keybuzz-installer/credentials/postgres.env; echo $\(user.passwordVariable)")
     return try LabMachine.on(
       "db-master-01",
       """
       docker exec -e PGPASSWORD=\(password) -e PGCONNECT_TIMEOUT=5 patroni \
-        psql -h \(proxy) -p 6432 -U kb_app -d keybuzz -tAqc "\(sql)"
+        psql -h \(proxy) -p 6432 -U \(user.name) -d keybuzz -tAqc "\(sql)"
       """)
   }
 
@@ -155,6 +158,8 @@ struct LabTests {
     }
     _ = try query("insert into written values (16432)")
     #expect(try query("select at from written", by: "10.0.0.12") == "16432")
+    // Option B then meets a superuser's pool that has served before, as at a site in use.
+    #expect(try query("select current_user", as: ("kb_admin", "POSTGRES_SUPERPASS")) == "kb_admin")
     try LabMachine.on("install-01", "nc -z -w 2 10.0.0.10 5432")
     try LabMachine.on("install-01", "! grep -w 10.0.0.10 /opt/keybuzz-installer/servers.tsv")
   }
