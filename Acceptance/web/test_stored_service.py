@@ -67,6 +67,9 @@ class StoredService(ConfiguredTest):
                 "^[0-9a-f]{40}$",
             )
             self.assertIn("freeze", self.place.reprise("history", str(forced["run"])))
+            events = self.place.reprise("history", str(approved["run"]), "--events", "--json")
+            self.assertTrue(json.loads(events.splitlines()[-1])["answered"])
+            self.place.reprise("resume", str(approved["run"]))
             self.serve()
             self.assertIn("paused by ada", self.ada.send("GET", "/schedules").text)
             self.ada.wait(approved, "succeeded")
@@ -75,6 +78,16 @@ class StoredService(ConfiguredTest):
             self.start("quick", by=eve)
             self.kill_server()
             self.place.end_runs()
+
+    def test_a_run_that_was_approved_more_than_a_day_ago_is_not_resumed(self):
+        name = "2026-12.pgsql" if self.database else "2026-12.sqlite"
+        load(self.place, self.database, STORED / name)
+        self.serve()
+        self.run_in("prod", "quick", status=75)
+        self.place.reprise("approve", "quick", "go")
+        recent, old, _ = self.place.runs()
+        self.ada.wait(recent, "succeeded")
+        self.assertEqual(self.ada.api(f"/runs/{old['run']}")["state"], "stopped")
 
 
 @pytest.mark.usefixtures("postgres")
