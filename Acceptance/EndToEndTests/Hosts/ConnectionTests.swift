@@ -205,10 +205,11 @@ struct ConnectionTests {
   func aStepThatAHostMissesForEveryItemIsNamedOnce() async throws {
     try await Site.run(hosts: 1) { site in
       try site.writeRunbook(
-        "work", "for x in [\"a\", \"b\"] { on failure continue\nstep look on all { check `true` } }")
+        "work", "for x in [\"a\", \"b\"] { on failure continue\nstep look on all { check `ls $marks` } }")
       site.servers[0].stop()
       let failed = try await site.reprise("run", "work", "--reconnect-for", "1s")
-      #expect(failed.status == 1 && failed.text.contains("missed  look\n"), "\(failed.text)")
+      #expect(failed.status == 1, "\(failed.text) \(failed.errorText)")
+      #expect(failed.text.contains("missed  look\n"), "\(failed.text)")
     }
   }
 
