@@ -244,7 +244,9 @@ _finish() {
   # Without a status by now, the wrapper is dead or waits for a leader that has survived. It is replaced.
   _load "$1"
   if [ "$_inside" ] && [ ! "$_status" ] && [ "$1" = "$_key.c" ]; then
-    ! _is_alive "${7%.*}" "${7#*.}" || kill -9 "$_pid"
+    # Until a runner has exited, its pipe would swallow the next exchange.
+    _tries=50
+    while _is_alive "${7%.*}" "${7#*.}" && _may_retry && kill -9 "$_pid"; do _nap 0.1; done
     _owns=1 _claimed=1 _unmeasured=1 _exit=- _timed_out=0 _cancelled=0 _output_mark=''
     [ ! -e "$_key.to" ] || _timed_out=1
     _end a 2>&8
