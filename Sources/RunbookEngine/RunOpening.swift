@@ -128,7 +128,7 @@ package struct RunOpening: Sendable {
     // Before the failures are reopened: they tell what the operator has seen.
     if resumeOptions.ignoresDrift { record(.driftIgnored(by: opener.operator), opener) }
     override(resumeOptions.overrides, opener)
-    var looks: Set<TaskID> = failed.isEmpty ? [] : Set(self.state.looksAtStrandedHosts)
+    var looks: Set<TaskID> = failed.isEmpty ? [] : Set(self.state.looksAtLaggingHosts)
     for id in failed where self.state.tasks[id]?.hasFailed ?? false {
       looks.formUnion(self.state.looks(after: id))
       record(

@@ -175,7 +175,10 @@ package struct Trial: Sendable {
       let state = await simulation.state
       outcome = state.outcome
       for task in state.tasks.values where task.isUndoneBadly { world.mend(task.id) }
-      let hasToBeMended = state.rollbacks.values.contains(.failed) && !(outcome?.isFinal ?? true)
+      // An outer rollback may have made up for a failed one. A resume would then go forward again.
+      let hasToBeMended =
+        state.rollbacks.values.contains(.failed) && state.tasks.values.contains(where: \.isUndoneBadly)
+        && !(outcome?.isFinal ?? true)
       if hasToBeMended, mendings < 10 {
         // Somebody mends what was in the way of the rollback, and has it go on.
         mendings += 1

@@ -511,7 +511,9 @@ struct ScopeTests {
       """
     let fleet = fleet(failing: ["bad@db1", "in@db2"])
     #expect(try await Simulation(runbook, fleet: fleet).drive() == .ended(.failed))
-    #expect(fleet.started["after@db2"] == nil && fleet.started["after@db3"] == 1)
+    let awaitsAlternative = block.hasPrefix("first of")
+    #expect(fleet.started["after@db2"] == nil)
+    #expect(fleet.started["after@db3"] == (awaitsAlternative ? nil : 1))
   }
 
   @Test func aHostDoesTheRestOfAPhaseThatItHasBegun() async throws {

@@ -83,6 +83,7 @@ struct StrandedHostTests {
       ["db2", "db3"]
     ),
     (#"phase p { STOP step move on db where name == "db2" { run `move` rollback `-` } }"#, ["db3"]),
+    ("parallel { step drain on db { run `out` rollback at end `in` } STOP }", ["db2", "db3"]),
     ("rolling db by 2 { STOP }", ["db2"]),
     (
       "rolling db by 2 { on failure continue up to 2\nphase p { STOP step tell { check `tell` } } }",
@@ -99,6 +100,21 @@ struct StrandedHostTests {
       "on failure continue\nphase p { on failure rollback\nBACKUP STOP } WIPE",
       alsoFailing: "-stop@db1")
     #expect(hosts(of: "-backup") == [] && hosts(of: "wipe") == [])
+  }
+
+  @Test(arguments: [
+    "first of { phase p { STOP } phase q { BACKUP } }",
+    """
+    hosts one is "db1"
+    phase o { first of { phase p { step stop on one { run `stop` rollback `-stop` } } phase q { BACKUP } } }
+    """,
+  ])
+  func aFailedRollbackKeepsThemFromPassingTheNextAlternative(_ block: String) async throws {
+    let run = try await failedRun("on failure continue\n\(block) WIPE", alsoFailing: "-stop@db1")
+    #expect(hosts(of: "backup") == [] && hosts(of: "wipe") == [])
+    world.fail()
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(world.log.suffix(3).sorted() == ["wipe@db1", "wipe@db2", "wipe@db3"])
   }
 
   @Test func aStepThatFailsOnAllOtherHostsHoldsBackLocalSteps() async throws {
@@ -118,6 +134,30 @@ struct StrandedHostTests {
     world.fail("look@db2")
     #expect(try await run.drive() == .ended(.failed))
     #expect(hosts(of: "wipe") == ["db1", "db3"])
+  }
+
+  @Test(arguments: [
+    "step stop on db { check `stop` } BACKUP step look on db { check `look` }",
+    #"for i in ["a", "b"] { on failure continue"# + "\n"
+      + #"STOP step look on db when i == "b" { check `look` } }"#,
+  ])
+  func anExcludedHostIsCheckedAgainAfterCatchingUp(_ body: String) async throws {
+    let run = try await failedRun("on failure continue\n\(body) WIPE")
+    world.fail("look@db1")
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(hosts(of: "wipe") == ["db2", "db3"])
+  }
+
+  @Test func aLocalCheckThatOthersHaveActedOnIsNotRepeated() async throws {
+    let run = try await failedRun(
+      """
+      on failure continue
+      phase p { step stop on db { check `stop` } step move on db where name == "db2" { run `move` rollback `-` } }
+      step absent { check `absent` }
+      WIPE
+      """)
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(world.probes.count { $0.hasPrefix("absent") } == 1)
   }
 
   @Test func theLastLinesNameThem() async throws {

@@ -15,11 +15,19 @@ extension RunState {
     return binding.hosts.map(\.name).filter(hosts.contains)
   }
 
-  /// The read-only tasks that have seen a stranded host. A resume repeats them once the host has caught up.
-  package var looksAtStrandedHosts: [TaskID] {
+  /// The read-only tasks that have seen a host which was stranded, or excluded from an earlier change. A resume repeats
+  /// them once the host has caught up. A local task counts only if no action could follow, and use its result.
+  package var looksAtLaggingHosts: [TaskID] {
     var state = self
     let known = state.outages()
     if known.isEmpty { return [] }
+    var missed: [Instance: Outage] = [:]
+    func hasMissed(_ statement: Int, batch: [Int], on host: String) -> Bool {
+      let place = Instance(index[statement].name, batch: batch)
+      if missed[place] == nil { missed[place] = state.reach(of: statement, batch: batch).missed }
+      return missed[place]?.hosts.contains(host) == true
+    }
+    let failed = Set(known.values.flatMap(\.hosts))
     return tasks.values.filter(\.hasSucceeded).map(\.id).filter { id in
       guard let node = index.node(of: id.step), let step = index.step(id.step), step.action == nil,
         step.rollback == .notNeeded, !isUndone(id)
@@ -27,7 +35,11 @@ extension RunState {
       return surroundings(of: node, batch: id.batch).contains { child, parent, scope in
         guard index[parent].continuesOnFailure else { return false }
         let outage = state.outage(in: scope, before: child)
-        return outage != (known[scope] ?? Outage()) && (id.host == nil || outage.contains(id.host))
+        if outage != (known[scope] ?? Outage()), outage.contains(id.host) { return true }
+        guard let host = id.host, failed.contains(host) else { return false }
+        return index[parent].children.contains {
+          $0 < child && index[$0].acts && hasMissed($0, batch: scope.batch, on: host)
+        }
       }
     }
   }
@@ -77,7 +89,7 @@ extension RunState {
     var hasStopped = false
     for (position, iteration) in (iterations[place] ?? []).enumerated() {
       let scope = place.iteration(at: position)
-      let reach = reach(of: node.children, batch: scope.batch)
+      let reach = reach(ofBody: node, batch: scope.batch)
       hasStopped = hasStopped || reach.hasStopped && iteration.hosts != nil
       var own = node.continuesOnFailure ? self.outage(in: scope) : reach.stranded
       if hasStopped, !reach.hasBegun { own = reach.missed }
@@ -88,14 +100,22 @@ extension RunState {
   }
 
   /// A host on which a block was undone is as if it had taken no part in it.
-  private func notUndone(in node: Int, _ scope: Instance) -> Outage {
-    var outage = Outage()
-    guard rollbacks[scope] == .failed else { return outage }
+  private mutating func notUndone(in node: Int, _ scope: Instance) -> Outage {
+    guard rollbacks[scope] == .failed else { return Outage() }
+    var outage = awaitingAlternatives(after: node, batch: scope.batch)
     for task in tasks(in: node, scope).compactMap({ tasks[$0] })
     where task.isTouched && !task.isUndoneWell && index.step(task.id.step)?.canBeUndone == true {
       outage.insert(task.id.host)
     }
     return outage
+  }
+
+  /// The hosts of the later alternatives, which wait while the rollback of this one has failed.
+  private mutating func awaitingAlternatives(after node: Int, batch: [Int]) -> Outage {
+    guard index.isAlternative(node), rollbacks[Instance(index[node].name, batch: batch)] == .failed,
+      let parent = index[node].parent
+    else { return Outage() }
+    return reach(of: index[parent].children.filter { $0 > node }, batch: batch).missed
   }
 
   private func isRolledBack(_ scope: Instance) -> Bool {
@@ -108,6 +128,18 @@ extension RunState {
     return whole
   }
 
+  /// A block's body ends with its own `rollback at end`.
+  private mutating func reach(ofBody block: PlanIndex.Node, batch: [Int]) -> Reach {
+    var whole = reach(of: block.children, batch: batch)
+    for path in block.undoneAtEnd where index.step(path)?.onFailure != .continue {
+      for target in steps[Instance(path, batch: batch)]?.hosts ?? [] {
+        guard let task = tasks[TaskID(path, on: target, batch: batch)] else { continue }
+        if task.outcome == .done, task.undo == .none { whole.missed.insert(target.name) }
+      }
+    }
+    return whole
+  }
+
   private mutating func reach(of id: Int, batch: [Int]) -> Reach {
     let node = index[id]
     let place = Instance(node.name, batch: batch)
@@ -116,7 +148,7 @@ extension RunState {
     case .step(let step):
       return step.onFailure == .continue || step.rollbackBlock != nil
         ? Reach() : reach(of: step, node: id, place)
-    case .sequence: return reach(of: node.children, batch: batch)
+    case .sequence: return reach(ofBody: node, batch: batch)
     case .parallel:
       var whole = Reach()
       for child in node.children {
@@ -126,15 +158,19 @@ extension RunState {
       }
       return whole
     case .firstOf:
-      let chosen = node.children.last { hasBegun($0, batch: batch) }
-      return reach(of: chosen.map { [$0] } ?? node.children, batch: batch)
+      guard let chosen = node.children.last(where: { hasBegun($0, batch: batch) }) else {
+        return reach(of: node.children, batch: batch)
+      }
+      var own = reach(of: chosen, batch: batch)
+      own.missed.formUnion(awaitingAlternatives(after: chosen, batch: batch))
+      return own
     case .loop:
       guard let iterations = iterations[place] else {
         return reach(of: node.children, batch: batch)
       }
       var whole = Reach()
       for (position, iteration) in iterations.enumerated() {
-        var own = reach(of: node.children, batch: place.iteration(at: position).batch)
+        var own = reach(ofBody: node, batch: place.iteration(at: position).batch)
         own.missed = own.missed.confined(to: iteration.hosts)
         whole.add(own)
       }
@@ -166,10 +202,7 @@ extension RunState {
     for target in targets {
       guard let task = tasks[TaskID(place.path, on: target, batch: place.batch)] else { continue }
       if task.phase != .toCome { reach.hasBegun = true }
-      let awaitsEnd = step.isUndoneAtEnd == true && task.outcome == .done && task.undo == .none
-      if task.phase == .toCome || awaitsEnd || isUndone(task.id) {
-        reach.missed.insert(target.name)
-      }
+      if task.phase == .toCome || isUndone(task.id) { reach.missed.insert(target.name) }
       if task.hasFailed || task.isUndoneBadly { reach.hasStopped = true }
     }
     // A step also fails if all its hosts are excluded.
