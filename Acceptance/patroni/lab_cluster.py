@@ -152,6 +152,12 @@ class Cluster:
         assert not actions(self.events(runbook)), text
         return text
 
+    def refuses_input(self, reason, runbook, *options, **inputs):
+        """A resume would be refused again, so the screen must offer a new run."""
+        text = self.refuses(reason, runbook, *options, **inputs)
+        assert "After fixing it, start again:" in text, text
+        assert "reprise resume" not in text.partition("start a new run")[2], text
+
     def events(self, name):
         history = self.reprise("history", name, "--events", "--json").stdout
         return [json.loads(line) for line in history.splitlines()]

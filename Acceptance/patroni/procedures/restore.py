@@ -89,10 +89,13 @@ class Procedure(Replacing):
     def afterwards(self):
         cluster = self.cluster
         self.assert_healthy()
-        cluster.refuses("is not a time with a zone", "restore", target="2020-01-01 10:00:00")
-        cluster.refuses("no backup precedes the target", "restore", target="2020-01-01 10:00:00Z")
-        cluster.refuses("is in the future", "restore", target=written(time.time() + 3600))
-        cluster.refuses("would discard its newest writes", "restore", target="latest")
+        cluster.refuses_input("is not a time with a zone", "restore", target="2020-01-01 10:00:00")
+        cluster.refuses_input("is not a time with a zone", "restore", target="2020-02-31 10:00:00Z")
+        cluster.refuses_input(
+            "no backup precedes the target", "restore", target="2020-01-01 10:00:00Z"
+        )
+        cluster.refuses_input("is in the future", "restore", target=written(time.time() + 3600))
+        cluster.refuses_input("would discard its newest writes", "restore", target="latest")
 
         cluster.start("restore", target=written(self.later), backup="false")
         assert all(self.has_mistake())

@@ -127,12 +127,10 @@ class Procedure(Replacing):
         assert self.state() == before
         cluster.reprise("close", "upgrade", "--yes")
 
-        cluster.refuses("it runs PostgreSQL 15", "upgrade", version=15)
+        cluster.refuses_input("it runs PostgreSQL 15", "upgrade", version=15)
         cluster.refuses("PostgreSQL 17 is not in", "upgrade", version=17)
         run(LAB, "install", "18")
-        text = cluster.refuses("use no --limit", "upgrade", "--limit=pg1,pg2", version=18)
-        assert "After fixing it, start again:" in text, text
-        assert "reprise resume" not in text.partition("use no --limit")[2], text
+        cluster.refuses_input("use no --limit", "upgrade", "--limit=pg1,pg2", version=18)
         self.fails_and_changes_nothing("can't archive PostgreSQL 18", version=18)
         cluster.on(self.leader, "patronictl", "switchover", "--force", "--candidate", "pg3")
         assert cluster.leader() == "pg3"

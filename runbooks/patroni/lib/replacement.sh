@@ -6,15 +6,18 @@ replacement() {
   volume_mode=rw member_program command replace "$patroni_config" "$@"
 }
 
-# survey_member KIND KEEP_COPIES STANZA PATIENCE ARGUMENT…: prints the member's plan.
+# survey_member KIND COMMAND KEEP_COPIES STANZA PATIENCE ARGUMENT…: the command `survey` prints the member's plan.
 survey_member() {
   discover || return 2
   mounts=null
   if [ "$patroni_manager" = docker ]; then mounts=$(container_property '{{json .Mounts}}'); fi
-  kind=$1 copies=$2 named=$3 seconds=${4%.*}
-  shift 4
-  replacement "$kind" survey "$@" "$reprise_run" "$copies" "$named" "$seconds" "$mounts"
+  kind=$1 asked=$2 copies=$3 named=$4 seconds=${5%.*}
+  shift 5
+  replacement "$kind" "$asked" "$@" "$reprise_run" "$copies" "$named" "$seconds" "$mounts"
 }
+
+# not_refused COMMAND…: any other failure is left to the survey, which a resume can repeat.
+not_refused() { "$@" || test $? != 1; }
 
 # Patroni reads its directories only when it starts. PostgreSQL must be down.
 # shellcheck disable=SC2120 # the runbook passes --no-block

@@ -70,6 +70,7 @@ UPGRADE_PLAN = Program(
     "UpgradePlan",
     (
         *PLANNING,
+        (STATUS, "check_version"),
         ("the member's configuration files", "edited"),
         (
             "pg_prepared_xacts, pg_replication_slots and pg_subscription",
@@ -195,6 +196,7 @@ PROGRAMS = {
             *PLANNING,
             *REPLACING,
             ("pgbackrest restore, then recovery on a private server", "recover"),
+            ("the inputs, GET /cluster and pgbackrest info", "check_inputs"),
             (EARLIER, "name all_halted"),
             (PATCH, "exclude admit"),
         ),

@@ -17,6 +17,10 @@ class Hopeless(Refusal):
     status: int = 3
 
 
-def require(condition: object, message: str) -> None:
+class RefusedInput(Refusal):
+    """A run keeps its inputs, so a resume can't help."""
+
+
+def require(condition: object, message: str, kind: type[Refusal] = Refusal) -> None:
     if not condition:
-        raise Refusal(message)
+        raise kind(message)

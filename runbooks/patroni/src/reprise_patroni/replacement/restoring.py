@@ -14,7 +14,7 @@ from reprise_patroni.documents import Json
 from reprise_patroni.postgres import backrest, places, swap
 from reprise_patroni.postgres.server import control_data, private_server
 from reprise_patroni.postgres.wal import lsn
-from reprise_patroni.refusal import Refusal, require
+from reprise_patroni.refusal import Refusal, RefusedInput, require
 from reprise_patroni.replacement import question
 from reprise_patroni.replacement.base import Given, plans_of
 from reprise_patroni.replacement.rejoining import Rejoining
@@ -26,13 +26,15 @@ TIME = re.compile(
 
 
 def parse_target(text: str) -> float:
-    match = TIME.fullmatch(text.strip())
-    require(match, f"the target '{text}' is not a time with a zone, such as 2026-03-01 14:30:00+01")
-    assert match
-    day, clock, fraction, zone = match.groups()
-    zone = "+0000" if zone in ("Z", "UTC") else zone.replace(":", "").ljust(5, "0")
-    written = f"{day} {clock}.{fraction or 0}{zone}"
-    return datetime.strptime(written, "%Y-%m-%d %H:%M:%S.%f%z").timestamp()
+    if match := TIME.fullmatch(text.strip()):
+        day, clock, fraction, zone = match.groups()
+        zone = "+0000" if zone in ("Z", "UTC") else zone.replace(":", "").ljust(5, "0")
+        written = f"{day} {clock}.{fraction or 0}{zone}"
+        with contextlib.suppress(ValueError):
+            return datetime.strptime(written, "%Y-%m-%d %H:%M:%S.%f%z").timestamp()
+    raise RefusedInput(
+        f"the target '{text}' is not a time with a zone, such as 2026-03-01 14:30:00+01"
+    )
 
 
 def in_utc(moment: float) -> str:
@@ -52,17 +54,31 @@ def leads_to(backup: Json, timeline: int, histories: dict[int, Json]) -> bool:
 
 
 class Restore(Rejoining):
+    def check_inputs(self, *arguments: str) -> None:
+        try:
+            self.survey(*arguments)
+        except Refusal as refusal:
+            if isinstance(refusal, RefusedInput):
+                raise
+
     def survey(self, is_first: str, target: str, timeline: str, *given: str) -> str:
         moment = time.time() if target == "latest" else parse_target(target)
-        require(moment <= time.time(), f"the target {in_utc(moment)} is in the future")
+        require(
+            moment <= time.time(), f"the target {in_utc(moment)} is in the future", RefusedInput
+        )
         self._survey(Given(*given), is_first == "true")
         plan = self.plan
         require(
             plan.leader or plan.keeps_copies,
             "without a leader, any member may have the only copy of the last writes:"
             " do not use keep_copies=false",
+            RefusedInput,
         )
-        require(plan.backrest, "archive_command does not call pgBackRest: give --input stanza=NAME")
+        require(
+            plan.backrest,
+            "archive_command does not call pgBackRest: give --input stanza=NAME",
+            RefusedInput,
+        )
         plan.kind, plan.target = "restore", "" if target == "latest" else in_utc(moment)
         if self.is_primary:
             self._survey_primary(self._choose_backup(moment, int(timeline)))
@@ -79,6 +95,7 @@ class Restore(Rejoining):
         require(
             self.plan.target or not self._is_archiving,
             "the cluster is running, and `latest` would discard its newest writes: give a time",
+            RefusedInput,
         )
         self._choose_places(backup)
         needs = places.sizes(self.places)
@@ -135,7 +152,9 @@ class Restore(Rejoining):
                         usable.append((ends[-1], backup, database, timeline))
         require(ends, f"the stanza {stanza['name']} has no backup of this version and timeline")
         require(
-            usable, f"no backup precedes the target: the earliest target is {in_utc(min(ends))}"
+            usable,
+            f"no backup precedes the target: the earliest target is {in_utc(min(ends))}",
+            RefusedInput,
         )
         _, backup, database, timeline = max(usable, key=lambda one: one[0])
         require(

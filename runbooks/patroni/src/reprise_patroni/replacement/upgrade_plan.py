@@ -57,6 +57,10 @@ def initdb_options(template: Json, control: dict[str, str], version: int) -> lis
 
 
 class UpgradePlan(Replacement):
+    def check_version(self, version: str) -> None:
+        running = self.member.get("/patroni").get("server_version", 0) // 10000
+        require(int(version) > running, f"it runs PostgreSQL {running}")
+
     def survey(self, version: str, bin_dir: str, rename_paths: str, *given: str) -> str:
         self._survey(Given(*given), is_first=False)
         plan, member = self.plan, self.member
