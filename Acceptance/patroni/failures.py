@@ -59,6 +59,7 @@ class Operator:
         screen = self.screens[-1]
         offers = re.findall(r"(?m)(?:^|:) +((?:reprise|patronictl) .*)$", screen)
         offers = [command for command in offers if "--adopt" not in command]
+        assert all("--state" in c for c in offers if c.startswith("reprise resume")), screen
         for_the_lost = [c for c in offers if f"--without {self.fault.lost}" in c or "failover" in c]
         if self.fault.lost and for_the_lost:
             return for_the_lost[0]

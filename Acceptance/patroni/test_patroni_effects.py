@@ -77,11 +77,13 @@ def test_a_colleague_edits_the_configuration_too(cluster):
 def test_the_leader_stays_where_clients_reach_it(cluster):
     with cluster.running(VARIANT):
         statistics = "$a listen stats\\n  mode http\\n  bind :7000\\n  stats uri /"
-        cluster.on("pg3", "sed", "-i", "-e", "/server pg2/d", "-e", statistics, HAPROXY)
-        cluster.on("pg3", "systemctl", "restart", "haproxy")
-        cluster.refuses(
-            "pg2 is not a server of HAProxy's primary on pg3", "switchover", candidate="pg2"
-        )
+        port_in_a_rule = "s/ port 8008//; /option httpchk/a http-check connect port 8008 ssl"
+        for edit in (f"/server pg2/d; {statistics}", port_in_a_rule):
+            cluster.on("pg3", "sed", "-i", edit, HAPROXY)
+            cluster.on("pg3", "systemctl", "restart", "haproxy")
+            cluster.refuses(
+                "pg2 is not a server of HAProxy's primary on pg3", "switchover", candidate="pg2"
+            )
         cluster.list_in_inventory("pg1", "pg2")
         # Nothing tells this run about the HAProxy.
         text = said(

@@ -7,6 +7,7 @@ haproxy_lines() (
     # Other lines and later words may hold passwords.
     grep -hsoE -e '^[[:space:]]*(listen|backend|frontend|defaults|server-template)([[:space:]]+[^[:space:]]+|$)' \
       -e '^[[:space:]]*(default-)?server[[:space:]][^#]*' -e '^[^#]*(httpchk|http-check send)[^#/]*/[a-z_-]*' \
+      -e '^[[:space:]]*(http|tcp)-check connect[^#]*port[[:space:]]+[0-9]+' \
       "$process/root$file" "$process/root$file"/*.cfg || :
   done | head -c 65536
 )

@@ -6,6 +6,7 @@ import csv
 import re
 import urllib.request
 from collections.abc import Iterator
+from typing import NamedTuple
 from urllib.parse import urlsplit
 
 from reprise_patroni.documents import Json
@@ -17,6 +18,22 @@ MOST_BYTES = 4 << 20
 FOR_READERS = re.compile(
     r"http.* /(replica|read-only|a?sync|quorum|health|liveness|readiness|patroni)"
 )
+UNUSED = re.compile(r"\s(disabled|weight\s+0)\b")
+
+
+class Server(NamedTuple):
+    """A row of HAProxy's statistics."""
+
+    host: str
+    status: str
+    check: str
+    weight: str
+
+    def could_replace(self, leader: Server) -> bool:
+        # A replica's Patroni answers with 503. A check that fails below HTTP has not reached it.
+        is_cut_off = leader.check.startswith("L7") and self.check.startswith(("L4", "L6"))
+        is_unused = self.weight == "0" or self.status.startswith(("MAINT", "DRAIN"))
+        return self is leader or not (is_cut_off or is_unused)
 
 
 def unrouted(members: list[Json], own: str, configuration: str, pages: str) -> dict[str, str]:
@@ -49,18 +66,23 @@ def unrouted(members: list[Json], own: str, configuration: str, pages: str) -> d
 
 def configured(text: str, port: int) -> Iterator[tuple[str, set[str]]]:
     """The servers of each proxy that asks Patroni's port who leads."""
-    defaults = ""
+    defaults, proxies = "", []
     for block in re.split(r"(?m)^\s*(?=(?:listen|backend|frontend|defaults)\b)", text):
         defaults = block if block.startswith("defaults") else defaults
         asks_patroni = re.search(rf"\bport\s+{port}\b", defaults + block)
-        servers = re.findall(r"(?m)^\s*server\s+(\S+)\s+(\S+)(?!.*\sdisabled\b)", block)
+        servers = re.findall(r"(?m)^\s*server\s+\S+\s+(\S+)(.*)", block)
         if (
-            len(servers) > 1
+            servers
             and asks_patroni
             and not FOR_READERS.search(block)
             and "server-template" not in block
         ):
-            yield block.split()[1], aliases(*(host_of(address) for _, address in servers))
+            proxies.append((block.split()[1], servers))
+    for name, servers in proxies:
+        hosts = {host_of(address) for address, options in servers if not UNUSED.search(options)}
+        # A single server is a fixed route to one member, unless the clients have no other.
+        if len(servers) > 1 or (len(proxies) == 1 and hosts.isdisjoint(LOOPBACK)):
+            yield name, aliases(*hosts)
 
 
 def fetch(page: str) -> str:
@@ -80,21 +102,15 @@ def fetch(page: str) -> str:
 
 def reported(text: str, leader: set[str]) -> Iterator[tuple[str, set[str]]]:
     """From the statistics: the servers of each proxy in which only the leader is up."""
-    proxies: dict[str, list[tuple[str, set[str]]]] = {}
+    proxies: dict[str, list[Server]] = {}
     for row in csv.DictReader(text.removeprefix("# ").splitlines(), restval=""):
         if row.get("type") == "2":
-            names = {host_of(row.get("addr", "")) or row["svname"]}
-            proxies.setdefault(row["pxname"], []).append((row["status"], names))
+            host = host_of(row.get("addr", "")) or row["svname"]
+            check = row.get("check_status", "").removeprefix("* ")
+            server = Server(host, row["status"], check, row.get("weight", ""))
+            proxies.setdefault(row["pxname"], []).append(server)
     for name, servers in proxies.items():
-        up = [names for status, names in servers if status.startswith("UP")]
+        up = [one for one in servers if one.status.startswith("UP")]
         # A proxy for one fixed server does not follow the leader.
-        if up and len(servers) > 1 and all(names & leader for names in up):
-            yield (
-                name,
-                {
-                    one
-                    for status, names in servers
-                    if not status.startswith(("MAINT", "DRAIN"))
-                    for one in names
-                },
-            )
+        if up and len(servers) > 1 and all(one.host in leader for one in up):
+            yield name, {one.host for one in servers if one.could_replace(up[0])}

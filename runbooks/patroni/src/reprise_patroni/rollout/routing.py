@@ -52,7 +52,9 @@ class Routing(Rollout):
                 if not hosts & aliases(one.get("host", ""))
             ]
             if not any(self.surveyed.get(name, {}).get("leads") for name in bare):
-                cluster.unrouted.update(dict.fromkeys(bare, "any of the pgbouncers"))
+                # Clients reached the first leader, even if it is outside the run.
+                first = {facts["cluster"][1] for facts in self.surveyed.values()}
+                cluster.unrouted.update(dict.fromkeys(set(bare) - first, "any of the pgbouncers"))
         return cluster
 
     def _survey_routes(self, pooler: Pooler) -> tuple[set[Route], set[Route]]:

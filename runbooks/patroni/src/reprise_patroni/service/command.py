@@ -13,12 +13,11 @@ from functools import partial
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.pgbouncer import poolers
-from reprise_patroni.documents import Json
 from reprise_patroni.membership.voters import aliases
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.base import UNREADABLE, Rollout
 from reprise_patroni.rollout.switch import retry
-from reprise_patroni.rollout.topology import Topology
+from reprise_patroni.rollout.topology import Leaderless, Topology
 from reprise_patroni.service import probes
 from reprise_patroni.system import insist
 
@@ -56,9 +55,17 @@ def labels(worked: str) -> set[str]:
     return set(SEPARATOR.join(lists).split(SEPARATOR)) - {""}
 
 
+def consumers(member: Member, cluster: Topology) -> list[str]:
+    others = set(member.column(probes.CONSUMERS)) - {one.name for one in cluster.members}
+    return [CONSUMER + plain(name) for name in sorted(others)]
+
+
 class RemoteLeader(Member):
-    def __init__(self, member: Member, entry: Json) -> None:
+    def __init__(self, member: Member, cluster: Topology) -> None:
         super().__init__(member.settings)
+        entry = next(
+            one for one in cluster.listing["members"] if one["name"] == cluster.leader.name
+        )
         self.address = {"PGHOST": str(entry["host"]), "PGPORT": str(entry.get("port") or 5432)}
 
     def login(self) -> dict[str, str]:
@@ -82,13 +89,17 @@ class Service(Rollout):
     def _working(self) -> str:
         cluster, found = self._read(), [MEMBER + plain(self._name())]
         found += noted(self._probes(cluster))
-        others = set(self.member.column(probes.CONSUMERS)) - {one.name for one in cluster.members}
-        return SEPARATOR.join(found + [CONSUMER + plain(name) for name in sorted(others)])
+        return SEPARATOR.join(found + consumers(self.member, cluster))
 
     def working_elsewhere(self, worked: str) -> str:
-        return SEPARATOR.join(
-            noted(self._remote_probes(retry(self._read, SETTLING_SECONDS), worked))
-        )
+        cluster = retry(self._read, SETTLING_SECONDS)
+        try:
+            found = noted(self._remote_probes(cluster, worked))
+        except Leaderless:
+            return "not: commits"
+        if "commits" in found:
+            found += consumers(RemoteLeader(self.member, cluster), cluster)
+        return SEPARATOR.join(found)
 
     def kept(self, worked: str, seconds: str = "0") -> None:
         retry(lambda: self._kept(worked), float(seconds))
@@ -117,7 +128,14 @@ class Service(Rollout):
         return ""
 
     def _wanted(self, worked: str) -> set[str]:
-        return {label for label in labels(worked) if label.split()[-1] not in self.waived}
+        """Without what failed from this member already: a pooler may admit only some."""
+        me = MEMBER + plain(self._name())
+        own = next((found for found in map(labels, worked.splitlines()) if me in found), set())
+        return {
+            label
+            for label in labels(worked)
+            if label.split()[-1] not in self.waived and f"not: {label}" not in own
+        }
 
     def _require(self, cluster: Topology, worked: str) -> None:
         wanted = self._wanted(worked)
@@ -141,9 +159,9 @@ class Service(Rollout):
             and not cluster.is_standby
             and self._speaks_for_leader(cluster, worked)
         ):
-            entry = next(one for one in cluster.listing["members"] if one["name"] == name)
-            yield "commits", partial(probes.commit, RemoteLeader(self.member, entry))
-            yield "archiving", partial(probes.archive, RemoteLeader(self.member, entry))
+            leader = RemoteLeader(self.member, cluster)
+            yield "commits", partial(probes.commit, leader)
+            yield "archiving", partial(probes.archive, leader)
 
     def _probes(self, cluster: Topology) -> Iterator[Probe]:
         member, me = self.member, cluster.member(self._name())
