@@ -84,7 +84,7 @@ class StoredService(ConfiguredTest):
         load(self.place, self.database, STORED / name)
         self.serve()
         self.run_in("prod", "quick", status=75)
-        self.place.reprise("approve", "quick", "go")
+        self.place.reprise("approve", "quick@prod", "go")
         recent, old, _ = self.place.runs()
         self.ada.wait(recent, "succeeded")
         self.assertEqual(self.ada.api(f"/runs/{old['run']}")["state"], "stopped")
