@@ -72,13 +72,8 @@ class Restore(Rejoining):
             plan.leader or plan.keeps_copies,
             "without a leader, any member may have the only copy of the last writes:"
             " do not use keep_copies=false",
-            RefusedInput,
         )
-        require(
-            plan.backrest,
-            "archive_command does not call pgBackRest: give --input stanza=NAME",
-            RefusedInput,
-        )
+        require(plan.backrest, "archive_command does not call pgBackRest: give --input stanza=NAME")
         plan.kind, plan.target = "restore", "" if target == "latest" else in_utc(moment)
         if self.is_primary:
             self._survey_primary(self._choose_backup(moment, int(timeline)))
