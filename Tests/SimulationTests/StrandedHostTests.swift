@@ -148,16 +148,18 @@ struct StrandedHostTests {
     #expect(hosts(of: "wipe") == ["db2", "db3"])
   }
 
-  @Test func aLocalCheckThatOthersHaveActedOnIsNotRepeated() async throws {
+  @Test(
+    arguments: ["", #"on db where name == "db1""#, #"on db where name == "db2""#], ["", "WIPE"])
+  func aCheckIsRepeatedUnlessOthersHaveActedOnIt(_ place: String, _ action: String) async throws {
     let run = try await failedRun(
       """
       on failure continue
       phase p { step stop on db { check `stop` } step move on db where name == "db2" { run `move` rollback `-` } }
-      step absent { check `absent` }
-      WIPE
+      step absent \(place) { check `absent` }
+      \(action)
       """)
     #expect(try await run.drive() == .ended(.failed))
-    #expect(world.probes.count { $0.hasPrefix("absent") } == 1)
+    #expect(world.probes.count { $0.hasPrefix("absent") } == (action.isEmpty ? 2 : 1))
   }
 
   @Test func theLastLinesNameThem() async throws {

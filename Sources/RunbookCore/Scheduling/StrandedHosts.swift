@@ -16,7 +16,7 @@ extension RunState {
   }
 
   /// The read-only tasks that have seen a host which was stranded, or excluded from an earlier change. A resume repeats
-  /// them once the host has caught up. A local task counts only if no action could follow, and use its result.
+  /// them once the host has caught up, unless their result may have been acted on.
   package var looksAtLaggingHosts: [TaskID] {
     var state = self
     let known = state.outages()
@@ -28,19 +28,31 @@ extension RunState {
       return missed[place]?.hosts.contains(host) == true
     }
     let failed = Set(known.values.flatMap(\.hosts))
-    return tasks.values.filter(\.hasSucceeded).map(\.id).filter { id in
+    let looks = tasks.values.filter(\.hasSucceeded).map(\.id).filter { id in
       guard let node = index.node(of: id.step), let step = index.step(id.step), step.action == nil,
         step.rollback == .notNeeded, !isUndone(id)
       else { return false }
       return surroundings(of: node, batch: id.batch).contains { child, parent, scope in
         guard index[parent].continuesOnFailure else { return false }
         let outage = state.outage(in: scope, before: child)
-        if outage != (known[scope] ?? Outage()), outage.contains(id.host) { return true }
+        let hasSeenOutage = id.host == nil || outage.contains(id.host)
+        if outage != (known[scope] ?? Outage()), hasSeenOutage { return true }
         guard let host = id.host, failed.contains(host) else { return false }
         return index[parent].children.contains {
           $0 < child && index[$0].acts && hasMissed($0, batch: scope.batch, on: host)
         }
       }
+    }
+    return Dictionary(grouping: looks, by: \.instance).flatMap { isActedOn($0.key) ? [] : $0.value }
+  }
+
+  /// Whether a later action has started anywhere but on the hosts that have their own result of this step.
+  private func isActedOn(_ look: Instance) -> Bool {
+    guard let node = index.node(of: look.path) else { return false }
+    let own = Set(steps[look]?.hosts ?? []).subtracting([.local])
+    return tasks(inBatch: look.batch).contains { id in
+      guard !own.contains(id.target), let later = index.node(of: id.step) else { return false }
+      return later > node && index[later].acts && tasks[id]?.attempts.isEmpty == false
     }
   }
 
