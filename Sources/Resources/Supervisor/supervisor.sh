@@ -48,6 +48,9 @@ _is_alive() {
   case $_state in [ZX]*) return 1 ;; esac
 }
 
+# _exists PID.START
+_exists() { _is_alive "${1%.*}" "${1#*.}"; }
+
 _read_boot() {
   _boot=''
   read -r _boot 2>/dev/null <"$_boot_file" || [ "$_boot" ] ||
@@ -225,11 +228,11 @@ _finish() {
   [ ! "$_status" ] && [ "$5" = "$_boot" ] || exit 0
   if ! _is_running "$3" "$4"; then
     # A wrapper is about to write the status, or hidepid hides a sudo that has yet to start the script.
-    _is_alive "${7%.*}" "${7#*.}" && return
+    _exists "$7" && return
     exit 0
   fi
   # With leader and wrapper gone, a session of that number may be a stranger's: then only the tag counts.
-  if _is_alive "$3" "$4" || _is_alive "${7%.*}" "${7#*.}"; then _sessions=" s$3 " _groups=-$3; fi
+  if _is_alive "$3" "$4" || _exists "$7"; then _sessions=" s$3 " _groups=-$3; fi
   _on_exit _kill_groups
   _find_members
   _load "$1"
@@ -246,7 +249,7 @@ _finish() {
   if [ "$_inside" ] && [ ! "$_status" ] && [ "$1" = "$_key.c" ]; then
     # Until a runner has exited, its pipe would swallow the next exchange.
     _tries=50
-    while _is_alive "${7%.*}" "${7#*.}" && _may_retry && kill -9 "$_pid"; do _nap 0.1; done
+    while _exists "$7" && _may_retry && kill -9 "$_pid"; do _nap 0.1; done
     _owns=1 _claimed=1 _unmeasured=1 _exit=- _timed_out=0 _cancelled=0 _output_mark=''
     [ ! -e "$_key.to" ] || _timed_out=1
     _end a 2>&8
@@ -315,7 +318,7 @@ _has_living() {
   for _file; do
     # shellcheck disable=SC2295
     _member=${_file##$_prefix}
-    _is_alive "${_member%.*}" "${_member#*.}" && return
+    _exists "$_member" && return
   done
   return 1
 }
@@ -1291,7 +1294,7 @@ _check_liveness() {
       [ "$4" = - ] || _user=$4
       [ "$_asks" = 0 ] || [ -r /proc/1/stat ] || _verify_password
       [ "$_asks" = 0 ] || ! { _is_running "$1" "$2" || _is_being_ended; } || _group_lives=1
-      if _is_alive "${5%.*}" "${5#*.}"; then
+      if _exists "$5"; then
         _wrapper_lives=1
         [ "$_status" ] || _unblock "$_key"
       fi
