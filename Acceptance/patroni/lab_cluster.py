@@ -156,7 +156,7 @@ class Cluster:
         """A resume would be refused again, so the screen must offer a new run."""
         text = self.refuses(reason, runbook, *options, **inputs)
         assert "After fixing it, start again:" in text, text
-        assert "reprise resume" not in text.partition("start a new run")[2], text
+        assert "reprise resume" not in " ".join(text.split()).partition(reason)[2], text
 
     def events(self, name):
         history = self.reprise("history", name, "--events", "--json").stdout

@@ -36,10 +36,10 @@ class Probes(test_topology.Case):
     def test_what_does_not_work_before_the_change_is_named(self):
         self.assertEqual(self.noted(Refusal("read-only")), "PostgreSQL on pg1; not: commits")
 
-    def test_a_cluster_without_a_leader_owes_no_commits(self):
+    def test_a_missing_leader_excuses_nothing_afterwards(self):
         self.entries["pg1"]["role"] = "replica"
         service = self.on("pg2", Service, "\n\n")
-        self.assertEqual(service.working_elsewhere("h2\tPostgreSQL on pg2"), "not: commits")
+        self.assertEqual(service.working_elsewhere("h2\tPostgreSQL on pg2"), "commits; archiving")
 
     def test_the_consumers_of_a_leader_outside_the_run_are_noted(self):
         self.entries["pg1"]["host"] = "192.0.2.1"

@@ -96,7 +96,8 @@ class Service(Rollout):
         try:
             found = noted(self._remote_probes(cluster, worked))
         except Leaderless:
-            return "not: commits"
+            # A restore may begin without a leader. But an election must not excuse a later outage.
+            return "commits; archiving"
         if "commits" in found:
             found += consumers(RemoteLeader(self.member, cluster), cluster)
         return SEPARATOR.join(found)
