@@ -69,7 +69,7 @@ PAGES = """
 """
 FORMS = ["/run/RUN/answer", "/start/sample", "/run/RUN/resume"]
 ENUMERATIONS = {"state", "kind", "verdict", "severity", "stream", "stage", "answer", "type"}
-MAY_CHANGE = {"info", "description", "summary", "example", "required", "maximum", "maxLength"}
+MAY_CHANGE = {"info", "description", "summary", "example"}
 
 
 def reprise(*words: str | Path) -> subprocess.CompletedProcess[str]:
@@ -157,6 +157,10 @@ def specified(value: object, path: str) -> Iterator[str]:
     if isinstance(value, dict):
         if "in" in value and "name" in value:
             path += f" {value['in']} {value['name']}"
+            value = {"required": False, **value}
+        if "properties" in value:
+            for name in value["properties"].keys() - value.get("required", []):
+                yield f"{path} optional = {name}"
         for key, member in value.items():
             is_field = path.endswith(" properties")
             if is_field or str(key).isdigit():
