@@ -25,6 +25,8 @@ OBSERVER = "verify-backup"
 UNREPLICATED = {"upgrade": "start", "restore": "replace/halt"}
 OPTIONS = ("--reconnect-for=15s",)
 MOST_COMMANDS = 5
+# None of this is true when a cell begins, so a run that succeeds must not end with it.
+WORSE = "NOWHERE|SEVERAL|whether writes|PAUSED|CHANGED|DCS can't|disk is full|not streaming"
 ARCHIVE_CHECK = ("pgbackrest", "--stanza=main", "check")
 
 
@@ -60,6 +62,8 @@ class Operator:
         offers = re.findall(r"(?m)(?:^|:) +((?:reprise|patronictl) .*)$", screen)
         offers = [command for command in offers if "--adopt" not in command]
         assert all("--state" in c for c in offers if c.startswith("reprise resume")), screen
+        if "If pg1 is lost for good" in screen:
+            assert len({c for c in offers if "--without" in c}) == 1, screen
         for_the_lost = [c for c in offers if f"--without {self.fault.lost}" in c or "failover" in c]
         if self.fault.lost and for_the_lost:
             return for_the_lost[0]
@@ -173,6 +177,19 @@ class Cell:
                     60,
                 )
 
+    def check_success(self, screen):
+        assert not re.search(WORSE, screen), screen
+        if self.fault.lost:
+            return
+        assert "A failover would work now" in screen, screen
+        is_current = {}
+        for event in self.cluster.events(self.runbook):
+            if event["event"] == "ownerTook":
+                is_current = dict.fromkeys(is_current, False)
+            if event["event"] == "attemptStarted" and "serving/probe" in event["task"]["step"]:
+                is_current[event["task"]["host"]] = True
+        assert is_current and all(is_current.values()), f"probed before a resume: {is_current}"
+
     def run(self):
         """Returns the condition of the cluster and the state of the run."""
         cluster, operator = self.cluster, self.operator
@@ -204,7 +221,8 @@ class Cell:
         state = json.loads(cluster.reprise("report", self.runbook, "--format=json").stdout)["state"]
         if state == "succeeded":
             self.procedure.verify_despite(self.fault.lost)
-            assert "NOWHERE" not in screen or self.name == OBSERVER, screen
+            if self.name != OBSERVER:
+                self.check_success(screen)
         typed = "; ".join(operator.typed) or "nothing"
         print(
             f"{ending}; the run is {state}; longest outage {writer.outage():.0f} s; typed {typed}"

@@ -130,7 +130,8 @@ class Procedure(Replacing):
         cluster.refuses_input("it runs PostgreSQL 15", "upgrade", version=15)
         cluster.refuses("PostgreSQL 17 is not in", "upgrade", version=17)
         run(LAB, "install", "18")
-        cluster.refuses_input("use no --limit", "upgrade", "--limit=pg1,pg2", version=18)
+        text = cluster.refuses_input("use no --limit", "upgrade", "--limit=pg1,pg2", version=18)
+        assert "--limit" not in text.partition("start again:")[2], text
         self.fails_and_changes_nothing("can't archive PostgreSQL 18", version=18)
         cluster.on(self.leader, "patronictl", "switchover", "--force", "--candidate", "pg3")
         assert cluster.leader() == "pg3"

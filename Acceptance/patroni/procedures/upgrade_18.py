@@ -46,6 +46,8 @@ class Procedure(upgrade.Procedure):
         analyzed = "SELECT tablename FROM pg_stats WHERE attname = 'line'"
         assert self.cluster.sql(self.leader, analyzed) == "present"
         assert "absent has no statistics" in self.cluster.reprise("logs", "upgrade").stdout
+        shown = self.cluster.reprise("show", "upgrade").stdout
+        assert "Run ANALYZE on them:\n  public.absent in postgres\n\n" in shown, shown
         names = "data_checksums server_encoding wal_segment_size data_directory".split()
         query = "SELECT " + ", ".join(f"current_setting('{name}')" for name in names)
         for host in self.cluster.hosts:

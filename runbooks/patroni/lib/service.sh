@@ -8,5 +8,7 @@ probe_service() {
   discover || return 2
   member_program command service "$patroni_config" "$host_address
 $may_stop
-$pgbouncers ${host_pgbouncers:-}" "$@" </dev/null
+$pgbouncers ${host_pgbouncers:-}" "$@" </dev/null && return
+  set -- $?
+  return $(($1 == 3 ? ${reprise_give_up:-1} : $1))
 }

@@ -86,12 +86,13 @@ AFTERCARE = Program(
         ("REINDEX INDEX", "reindex"),
         ("ALTER EXTENSION … UPDATE", "update_extensions"),
         ("vacuumdb --analyze-only", "estimate analyze"),
+        ("SELECT reltuples FROM pg_class", "unanalyzed"),
     ),
 )
 PROGRAMS = {
     "survey": Program("rollout.survey", "Survey", ((CLUSTER, "identify"), (EARLIER, "leader"))),
     "service": Program(
-        "service.command", "Service", ((SERVICE, "working working_elsewhere kept lost"),)
+        "service.command", "Service", ((SERVICE, "working working_elsewhere kept intact lost"),)
     ),
     "switch": Program(
         "rollout.switch",

@@ -12,6 +12,7 @@ from reprise_patroni.diagnosis.outlook import failover_of
 from reprise_patroni.diagnosis.overview import ENGLISH, about_failover, about_writes, rows_of
 from reprise_patroni.examine import storage
 from reprise_patroni.facts import Facts
+from reprise_patroni.postgres import space
 
 FULL = {"disk_percent": 99, "disk_free": 1 << 20}
 CROWDED = {"disk_percent": 99, "disk_free": 1 << 30}
@@ -54,7 +55,7 @@ class FullDisk(unittest.TestCase):
 
     def test_a_larger_volume_does_not_hide_it(self):
         facts = Facts()
-        usage = mock.patch.object(storage, "disk_usage", side_effect=[(99, 1 << 30), (98, 1 << 20)])
+        usage = mock.patch.object(space, "disk_usage", side_effect=[(99, 1 << 30), (98, 1 << 20)])
         with tempfile.TemporaryDirectory() as data, usage:
             storage.add_directory(facts, Path(data))
         self.assertEqual((facts.disk_percent, facts.disk_free), (98, 1 << 20))

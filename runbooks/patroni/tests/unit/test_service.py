@@ -1,32 +1,119 @@
 """Which probes a member makes."""
 
+from functools import partial
 from unittest import mock
 
 import test_topology
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.pgbouncer import Pooler
-from reprise_patroni.refusal import Refusal
+from reprise_patroni.refusal import Hopeless, Refusal
 from reprise_patroni.rollout.base import Rollout
 from reprise_patroni.rollout.routing import Routing
-from reprise_patroni.service import probes
+from reprise_patroni.service import probes, safeguards
 from reprise_patroni.service.command import RemoteLeader, Service
 
+SAFEGUARDS = "automatic failover; reading the DCS"
 
-class Probes(test_topology.Case):
+
+class Case(test_topology.Case):
+    def setUp(self):
+        super().setUp()
+        self.disk = self.patch(safeguards, "fullest_disk", return_value=(50, 1 << 30))
+        self.dcs = self.patch(safeguards, "ask_dcs", return_value=(True, ""))
+        self.console = self.patch(Pooler, "command", return_value=[])
+
+    def patch(self, *target, **behavior):
+        patcher = mock.patch.object(*target, **behavior)
+        self.addCleanup(patcher.stop)
+        return patcher.start()
+
+
+class Safeguards(Case):
+    def service(self, may_stop=""):
+        service = self.on("pg1", Service, f"\n{may_stop}\n")
+        service._probes = lambda *_: []
+        service.member.column = lambda query: []
+        return service
+
+    def assert_fails_unless_waived(self, harm, reason, name):
+        worked = "h1\t" + self.service()._working()
+        self.service().intact(worked)
+        harm()
+        with self.refused(reason) as refusal:
+            self.service().intact(worked)
+        self.service(name).intact(worked)
+        # These two would roll the change back.
+        self.service().kept(worked)
+        self.assertEqual(self.service().lost(worked), "")
+        self.service().intact("h1\t" + self.service()._working())
+        return refusal.exception
+
+    def test_nobody_waits_for_a_full_disk(self):
+        fill = partial(self.disk.configure_mock, return_value=(99, 1 << 20))
+        error = self.assert_fails_unless_waived(fill, "its disk is full", "pg1")
+        self.assertIsInstance(error, Hopeless)
+
+    def test_a_lost_quorum(self):
+        lose = partial(self.dcs.configure_mock, return_value=(None, "no leader"))
+        self.assert_fails_unless_waived(lose, "DCS can't be read", "DCS")
+
+    def test_replicas_that_stream_but_could_not_be_promoted(self):
+        def break_watchdogs():
+            for name in ("pg2", "pg3"):
+                self.status[name]["watchdog_failed"] = True
+
+        self.assert_fails_unless_waived(break_watchdogs, "pg2 can't use its watchdog", "failover")
+
+    def test_a_pause(self):
+        pause = partial(self.listing.update, pause=True)
+        self.assert_fails_unless_waived(pause, "paused", "failover")
+
+    def test_a_missing_synchronous_standby(self):
+        self.config["synchronous_mode"] = True
+        self.entries["pg2"]["role"] = "sync_standby"
+        demote = partial(self.entries["pg2"].update, role="replica")
+        self.assert_fails_unless_waived(demote, "no synchronous standby", "failover")
+
+
+class Probes(Case):
+    def test_each_database_of_a_pooler_must_still_reach_the_primary(self):
+        recovers = {"postgres": "f", "shop": "f", "reports": "t"}
+        self.console.return_value = [{"name": name} for name in recovers]
+        self.patch(Pooler, "is_beside_member", return_value=False)
+        self.patch(probes, "commit")
+        self.patch(probes, "archive")
+        self.patch(
+            probes,
+            "ask",
+            side_effect=lambda login, _: [{"recovers": recovers[login["PGDATABASE"]]}],
+        )
+        service = self.on("pg1", Service, "\n\n192.0.2.9")
+        service.member.column = lambda query: []
+        worked = "h1\t" + service._working()
+        service.kept(worked)
+        recovers["shop"] = "t"
+        with self.refused("writes to shop through 192.0.2.9:6432 .* leads to a replica"):
+            service.kept(worked)
+        self.console.side_effect = Refusal("no console")
+        with self.refused("writes to shop"):
+            service.kept(worked)
+        service.waived = {"shop"}
+        service.kept(worked)
+
     def test_a_pooler_may_share_its_host_with_several_members(self):
         for entry in self.entries.values():
             entry["host"] = "192.0.2.1"
         service = self.on("pg1", Service, "\n\n192.0.2.1")
         with mock.patch.object(Pooler, "is_beside_member", return_value=False):
             labels = [label for label, _ in service._probes(self.topology())]
-        self.assertIn("writes on pg1 through 192.0.2.1:6432", labels)
+        self.assertIn("writes to postgres on pg1 through 192.0.2.1:6432", labels)
 
     def noted(self, outcomes):
         service = self.on("pg1", Service, "\n\n")
         service._probes = lambda cluster: [("commits", mock.Mock(side_effect=outcomes))]
         service.member.column = lambda query: []
-        return service._working()
+        return service._working().removesuffix(f"; storage on pg1; {SAFEGUARDS}")
 
     def test_a_probe_that_fails_once_is_still_required_afterwards(self):
         self.assertEqual(
@@ -39,7 +126,9 @@ class Probes(test_topology.Case):
     def test_a_missing_leader_excuses_nothing_afterwards(self):
         self.entries["pg1"]["role"] = "replica"
         service = self.on("pg2", Service, "\n\n")
-        self.assertEqual(service.working_elsewhere("h2\tPostgreSQL on pg2"), "commits; archiving")
+        for mode, owed in {"on": "commits; archiving", "off": "commits"}.items():
+            service.member.execute = {"SHOW archive_mode": mode}.get
+            self.assertEqual(service.working_elsewhere("h2\tPostgreSQL on pg2"), owed)
 
     def test_the_consumers_of_a_leader_outside_the_run_are_noted(self):
         self.entries["pg1"]["host"] = "192.0.2.1"
@@ -48,10 +137,12 @@ class Probes(test_topology.Case):
             mock.patch.object(RemoteLeader, "column", return_value=["pg2", "feed"]),
         ):
             noted = self.on("pg2", Service, "\n\n").working_elsewhere("h2\tPostgreSQL on pg2")
-        self.assertEqual(noted, "commits; archiving; replication to the consumer feed")
+        self.assertEqual(
+            noted, f"commits; archiving; {SAFEGUARDS}; replication to the consumer feed"
+        )
 
     def test_a_member_owes_no_pooler_that_only_others_could_query(self):
-        label = "queries through lb:6432"
+        label = "queries to shop through lb:6432"
         worked = f"h1\tPostgreSQL on pg1; {label}\nh2\tPostgreSQL on pg2; not: {label}"
         failing = [(label, mock.Mock(side_effect=Refusal("no rule")))]
         with mock.patch.object(Service, "_probes", return_value=failing):

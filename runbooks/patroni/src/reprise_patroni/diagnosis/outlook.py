@@ -8,7 +8,7 @@ from typing import NamedTuple
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
 from reprise_patroni.facts import Facts
 from reprise_patroni.knowledge import first_that_holds
-from reprise_patroni.postgres.wal import SEGMENT_BYTES
+from reprise_patroni.postgres.space import is_full
 
 
 def has_full_disk(m: MemberFacts) -> bool:
@@ -16,8 +16,7 @@ def has_full_disk(m: MemberFacts) -> bool:
 
 
 def lacks_space(m: MemberFacts) -> bool:
-    """Writes that fit into existing files still succeed, for a while."""
-    return m.disk_percent == 100 or (m.disk_percent > 0 and m.disk_free < SEGMENT_BYTES)
+    return is_full(m.disk_percent, m.disk_free)
 
 
 def write_obstacle(m: MemberFacts) -> str:

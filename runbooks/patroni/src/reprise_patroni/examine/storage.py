@@ -16,8 +16,9 @@ from pathlib import Path
 from reprise_patroni.documents import section
 from reprise_patroni.facts import CONTROL, DIRECTORY, Contents, Facts
 from reprise_patroni.postgres import places
+from reprise_patroni.postgres.space import fullest_disk
 from reprise_patroni.postgres.swap import NEW_DATA
-from reprise_patroni.postgres.wal import SEGMENT_BYTES, lsn
+from reprise_patroni.postgres.wal import lsn
 
 SCAN_SECONDS = 15
 SIGNALS = ("standby.signal", "recovery.signal")
@@ -29,14 +30,6 @@ def postgres_runs(data: Path) -> bool:
         return Path(f"/proc/{pid}/comm").read_text().startswith(("postgres", "postmaster"))
     except (OSError, ValueError):
         return False
-
-
-def disk_usage(path: Path) -> tuple[int, int]:
-    """The used percentage of blocks or inodes, and the free bytes."""
-    disk = os.statvfs(next(p for p in (path, *path.parents) if os.path.exists(p)))
-    used = disk.f_blocks - disk.f_bfree
-    inodes = 100 * (disk.f_files - disk.f_ffree) // max(1, disk.f_files)
-    return max(inodes, 100 * used // max(1, used + disk.f_bavail)), disk.f_bavail * disk.f_frsize
 
 
 def contents(data: Path) -> Contents:
@@ -63,9 +56,7 @@ def add_directory(facts: Facts, data: Path) -> None:
     with contextlib.suppress(OSError, ValueError):
         dynamic = json.loads((data / "patroni.dynamic.json").read_bytes())
         facts.disk_paused = bool(section(dynamic).get("pause"))
-    facts.disk_percent, facts.disk_free = max(
-        map(disk_usage, [data, data / "pg_wal"]), key=lambda use: (use[1] < SEGMENT_BYTES, use)
-    )
+    facts.disk_percent, facts.disk_free = fullest_disk(data)
     ages = []
     for marker in glob.glob(glob.escape(str(data)) + "/pg_wal/archive_status/*.ready"):
         with contextlib.suppress(OSError):

@@ -10,14 +10,15 @@ from reprise_patroni.replacement import indexes
 from reprise_patroni.replacement.outage import Outage
 from reprise_patroni.system import run
 
+MOST_NAMED = 10
 OUTDATED = """SELECT quote_ident(name) AS name, EXISTS (SELECT FROM pg_extension_update_paths(name)
         WHERE source = installed_version AND target = default_version AND path IS NOT NULL) AS can
     FROM pg_available_extensions WHERE installed_version <> default_version"""
 
 
 # vacuumdb skips these, and so does autovacuum.
-WITHOUT_STORAGE = """SELECT format('%s.%I', relnamespace::regnamespace, relname) AS name, relkind FROM pg_class
-    WHERE relkind = 'f' OR relkind = 'p' AND NOT relispartition AND relpersistence <> 't'"""
+WITHOUT_STORAGE = """SELECT format('%s.%I', relnamespace::regnamespace, relname) AS name, relkind, reltuples
+    FROM pg_class WHERE relkind = 'f' OR relkind = 'p' AND NOT relispartition AND relpersistence <> 't'"""
 
 
 class Aftercare(Outage):
@@ -89,3 +90,17 @@ class Aftercare(Outage):
                         raise
                     skipped.append(f"⚠ {table['name']} has no statistics: {error}\n")
         return "".join(skipped)
+
+    def unanalyzed(self) -> str:
+        """What `analyze` had to skip."""
+        tables = [
+            f"{table['name']} in {database}"
+            for database in self.member.databases().values()
+            for table in self.member.rows(WITHOUT_STORAGE, database)
+            if table["reltuples"] < 0
+        ]
+        more = [f"and {len(tables) - MOST_NAMED} more"] * (len(tables) > MOST_NAMED)
+        text = "\n  ".join(
+            ["These tables have NO statistics. Run ANALYZE on them:", *tables[:MOST_NAMED], *more]
+        )
+        return text.encode(errors="replace").decode() if tables else ""

@@ -12,6 +12,7 @@ import os
 import re
 import shutil
 import subprocess
+from functools import cached_property
 from urllib.parse import urlsplit
 
 from reprise_patroni.access.member import Member
@@ -111,6 +112,10 @@ class Rollout:
         return cluster
 
     def _name(self) -> str:
+        return self._own_name
+
+    @cached_property
+    def _own_name(self) -> str:
         reported = lookup(self._get("/patroni"), "patroni.name")
         return str(reported or self.member.settings.get("name") or os.uname().nodename)
 

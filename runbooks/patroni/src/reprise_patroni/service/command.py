@@ -8,22 +8,24 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
+from urllib.parse import quote, unquote
 
 from reprise_patroni.access.member import Member
-from reprise_patroni.access.pgbouncer import poolers
+from reprise_patroni.access.pgbouncer import Pooler, poolers
 from reprise_patroni.membership.voters import aliases
-from reprise_patroni.refusal import Refusal
+from reprise_patroni.refusal import Hopeless, Refusal
 from reprise_patroni.rollout.base import UNREADABLE, Rollout
 from reprise_patroni.rollout.switch import retry
 from reprise_patroni.rollout.topology import Leaderless, Topology
-from reprise_patroni.service import probes
+from reprise_patroni.service import probes, safeguards
 from reprise_patroni.system import insist
 
 SEPARATOR = "; "
 MEMBER = "PostgreSQL on "
 CONSUMER = "replication to the consumer "
+POOLED = re.compile(r"(?:queries|writes) to (\S+)")
 SETTLING_SECONDS = 20
 RETRY_SECONDS = 0.5
 
@@ -45,8 +47,19 @@ def works(probe: Callable[[], None]) -> bool:
     return False
 
 
-def noted(candidates: Iterator[Probe]) -> list[str]:
+def noted(candidates: Iterable[Probe]) -> list[str]:
     return [label if works(probe) else f"not: {label}" for label, probe in candidates]
+
+
+def demand(candidates: Iterable[Probe], wanted: set[str]) -> None:
+    for label, probe in candidates:
+        try:
+            if label in wanted:
+                probe()
+        except Refusal as error:
+            kind = Hopeless if isinstance(error, Hopeless) else Refusal
+            reason = f"{label} worked before this run, but now: {error}"
+            raise kind(reason, error.asked, error.answer) from None
 
 
 def labels(worked: str) -> set[str]:
@@ -58,6 +71,16 @@ def labels(worked: str) -> set[str]:
 def consumers(member: Member, cluster: Topology) -> list[str]:
     others = set(member.column(probes.CONSUMERS)) - {one.name for one in cluster.members}
     return [CONSUMER + plain(name) for name in sorted(others)]
+
+
+def through(member: Member, pooler: Pooler, place: str, worked: str) -> Iterator[Probe]:
+    """Afterwards the databases come from `worked`, since the pooler may no longer list them."""
+    earlier = {match[1] for label in labels(worked) if (match := POOLED.match(label))}
+    names = sorted(map(unquote, earlier)) if worked else probes.databases_of(member, pooler)
+    for kind in ["queries"] if pooler.is_beside_member(member) else ["queries", "writes"]:
+        for name in names:
+            probe = partial(probes.query_through, member, pooler, name, kind == "writes")
+            yield f"{kind} to {quote(name)}{place} through {pooler}", probe
 
 
 class RemoteLeader(Member):
@@ -88,7 +111,9 @@ class Service(Rollout):
 
     def _working(self) -> str:
         cluster, found = self._read(), [MEMBER + plain(self._name())]
-        found += noted(self._probes(cluster))
+        found += noted([*self._probes(cluster), self._room()])
+        if cluster.member(self._name()).leads:
+            found += noted(self._safeguards(cluster))
         return SEPARATOR.join(found + consumers(self.member, cluster))
 
     def working_elsewhere(self, worked: str) -> str:
@@ -97,13 +122,32 @@ class Service(Rollout):
             found = noted(self._remote_probes(cluster, worked))
         except Leaderless:
             # A restore may begin without a leader. But an election must not excuse a later outage.
-            return "commits; archiving"
+            archives = self.member.execute("SHOW archive_mode") != "off"
+            return "commits" + "; archiving" * archives
+        if found:
+            found += noted(self._safeguards(cluster))
         if "commits" in found:
             found += consumers(RemoteLeader(self.member, cluster), cluster)
         return SEPARATOR.join(found)
 
     def kept(self, worked: str, seconds: str = "0") -> None:
         retry(lambda: self._kept(worked), float(seconds))
+
+    def intact(self, worked: str) -> None:
+        """A full disk comes first, because it explains the other losses."""
+        wanted = self._wanted(worked)
+        demand([self._room()], wanted)
+        self._kept(worked)
+        cluster = self._read()
+        if self._speaks_for_leader(cluster, worked):
+            demand(self._safeguards(cluster), wanted)
+
+    def _room(self) -> Probe:
+        return f"storage on {plain(self._name())}", partial(safeguards.room, self.member)
+
+    def _safeguards(self, cluster: Topology) -> Iterator[Probe]:
+        yield "automatic failover", partial(safeguards.failover, cluster)
+        yield "reading the DCS", partial(safeguards.dcs, self.member)
 
     def _kept(self, worked: str) -> None:
         cluster, wanted = self._read(), self._wanted(worked)
@@ -135,18 +179,14 @@ class Service(Rollout):
         return {
             label
             for label in labels(worked)
-            if label.split()[-1] not in self.waived and f"not: {label}" not in own
+            if self.waived.isdisjoint([label.split()[-1], *POOLED.findall(label)])
+            and f"not: {label}" not in own
+            and (label in own or not POOLED.match(label))
         }
 
     def _require(self, cluster: Topology, worked: str) -> None:
-        wanted = self._wanted(worked)
-        for label, probe in (*self._probes(cluster), *self._remote_probes(cluster, worked)):
-            try:
-                if label in wanted:
-                    probe()
-            except Refusal as error:
-                reason = f"{label} worked before this run, but now: {error}"
-                raise Refusal(reason, error.asked, error.answer) from None
+        candidates = [*self._probes(cluster, worked), *self._remote_probes(cluster, worked)]
+        demand(candidates, self._wanted(worked))
 
     def _speaks_for_leader(self, cluster: Topology, worked: str) -> bool:
         name = cluster.leader.name
@@ -164,7 +204,7 @@ class Service(Rollout):
             yield "commits", partial(probes.commit, leader)
             yield "archiving", partial(probes.archive, leader)
 
-    def _probes(self, cluster: Topology) -> Iterator[Probe]:
+    def _probes(self, cluster: Topology, worked: str = "") -> Iterator[Probe]:
         member, me = self.member, cluster.member(self._name())
         writes = me.leads and not cluster.is_standby
         if writes:
@@ -178,14 +218,7 @@ class Service(Rollout):
                 (name for name, at in names.items() if at & aliases(pooler.host)), default=""
             )
             # One on a member's host is no longer due once that member is down, lost or removed.
-            label = f"queries{f' on {plain(home)}' * bool(home)} through {pooler}"
-            if home and not cluster.member(home).runs:
-                continue
-            yield label, partial(probes.query_through, member, pooler, False)
-            if not pooler.is_beside_member(member):
-                yield (
-                    label.replace("queries", "writes"),
-                    partial(probes.query_through, member, pooler, True),
-                )
+            if not home or cluster.member(home).runs:
+                yield from through(member, pooler, f" on {plain(home)}" * bool(home), worked)
         if writes:
             yield "archiving", partial(probes.archive, member)

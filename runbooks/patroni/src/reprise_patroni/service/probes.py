@@ -70,22 +70,16 @@ def stream(member: Member) -> None:
         raise Refusal("it does not stream", "SELECT status FROM pg_stat_wal_receiver")
 
 
-def query_through(member: Member, pooler: Pooler, needs_primary: bool) -> None:
-    """One of its databases answers."""
-    login = {**member.login(), "PGHOST": pooler.host, "PGPORT": str(pooler.port)}
+def databases_of(member: Member, pooler: Pooler) -> list[str]:
     listed = []
     with contextlib.suppress(Refusal):
         listed = [row["name"] for row in pooler.command(member, "SHOW DATABASES")]
-    names = [one for one in dict.fromkeys([login["PGDATABASE"], *listed]) if one != "pgbouncer"]
-    errors = []
-    for name in names[:MOST_DATABASES]:
-        try:
-            if (
-                ask({**login, "PGDATABASE": name}, RECOVERS)[0]["recovers"] == "f"
-                or not needs_primary
-            ):
-                return
-            errors.append(Refusal("it leads to a replica", RECOVERS, "t"))
-        except Refusal as error:
-            errors.append(error)
-    raise errors[0]
+    names = dict.fromkeys([member.login()["PGDATABASE"], *listed])
+    return [one for one in names if one != "pgbouncer"][:MOST_DATABASES]
+
+
+def query_through(member: Member, pooler: Pooler, database: str, needs_primary: bool) -> None:
+    address = {"PGHOST": pooler.host, "PGPORT": str(pooler.port), "PGDATABASE": database}
+    recovers = ask({**member.login(), **address}, RECOVERS)[0]["recovers"]
+    if needs_primary and recovers != "f":
+        raise Refusal("it leads to a replica", RECOVERS, recovers)
