@@ -36,7 +36,10 @@ extension RunState {
   }
 
   /// The outputs that select a group's hosts, from the group outwards.
-  func selectors(of group: GroupID) -> [OutputReference] { lineage(of: group).flatMap(\.selectors) }
+  func selectors(of group: GroupID) -> [OutputReference] {
+    guard let own = plan.group(group) else { return [] }
+    return own.within.map { own.selectors + selectors(of: $0) } ?? own.selectors
+  }
 
   /// Whether a condition has selected too many or too few hosts from values that a resume does not read again.
   package var hasFinalMisselection: Bool {

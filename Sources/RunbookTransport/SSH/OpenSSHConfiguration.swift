@@ -53,7 +53,7 @@ struct OpenSSHConfiguration: Hashable, Sendable {
   /// A comma-separated option, such as the allowed ciphers; nil if it is not set.
   func list(_ option: String) -> Set<String>? {
     guard let value = self[option] else { return nil }
-    return Set(value.split(separator: ",").map(String.init))
+    return Set(value.utf8.split(separator: UInt8(ascii: ",")).map { String(Substring($0)) })
   }
 
   /// The algorithms that libssh2 has for a user's key of this type, and may use.

@@ -46,7 +46,7 @@ struct PrivateKeyFile: Sendable {
       return
     }
     let text = String(decoding: bytes, as: UTF8.self)
-    if let container = OpenSSHKeyContainer(text) {
+    if let container = OpenSSHKeyContainer(bytes) {
       publicKey = container.publicKey ?? publicKey
       content = container.isEncrypted ? .encrypted : .plain(bytes)
     } else if text.contains("PRIVATE KEY-----") {
@@ -69,6 +69,7 @@ struct PrivateKeyFile: Sendable {
   }
 
   private static func publicKey(in text: String) -> HostKey? {
+    if text.hasPrefix("-----") { return nil }
     let words = text.prefix(16384).split(whereSeparator: \.isWhitespace).prefix(2)
     guard words.count == 2, !words[0].hasPrefix("-----") else { return nil }
     guard let key = HostKey(type: words[0], base64: words[1]), HostKey(blob: key.blob) == key
@@ -82,11 +83,12 @@ private struct OpenSSHKeyContainer {
   var isEncrypted: Bool
   var publicKey: HostKey?
 
-  init?(_ text: String) {
-    let begin = "-----BEGIN OPENSSH PRIVATE KEY-----"
-    guard let start = text.firstRange(of: begin)?.upperBound,
-      let end = text[start...].firstRange(of: "-----END")?.lowerBound,
-      let data = Data(base64Encoded: text[start..<end].filter { !$0.isWhitespace })
+  init?(_ text: [UInt8]) {
+    let begin = "-----BEGIN OPENSSH PRIVATE KEY-----".utf8
+    guard let marker = text.indices.first(where: { text[$0...].starts(with: begin) }) else { return nil }
+    let body = text[(marker + begin.count)...].prefix { $0 != UInt8(ascii: "-") }
+    guard text[body.endIndex...].starts(with: "-----END".utf8),
+      let data = Data(base64Encoded: Data(body.filter { isspace(Int32($0)) == 0 }))
     else { return nil }
     var reader = WireReader(Array(data))
     guard reader.skip(Array("openssh-key-v1\0".utf8)), let cipher = reader.string(),

@@ -140,12 +140,13 @@ extension SSHConnection {
       guard let allowed = target.configuration.list(option) else { continue }
       let names = LibSSH2.algorithms(kind, of: session).filter(allowed.contains)
       // libssh2 prefers ChaCha20, which it computes in portable C.
-      try set(kind, names.filter { $0.contains("gcm") } + names.filter { !$0.contains("gcm") }, option)
+      let isGCM = { (name: String) in strstr(name, "gcm") != nil }
+      try set(kind, names.filter(isGCM) + names.filter { !isGCM($0) }, option)
     }
     let allowed = target.configuration.list("hostkeyalgorithms")
     let types = LibSSH2.algorithms(LIBSSH2_METHOD_HOSTKEY, of: session)
       .filter { allowed?.contains($0) ?? true }
-      .filter { !$0.contains("-cert-") }
+      .filter { strstr($0, "-cert-") == nil }
     let verifiable = Set(known.types.flatMap(LibSSH2.signatures))
     let ordered = types.filter { $0 == "ssh-ed25519" } + types.filter { $0 != "ssh-ed25519" }
     try set(
