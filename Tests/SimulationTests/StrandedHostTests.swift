@@ -159,7 +159,29 @@ struct StrandedHostTests {
       \(action)
       """)
     #expect(try await run.drive() == .ended(.failed))
-    #expect(world.probes.count { $0.hasPrefix("absent") } == (action.isEmpty ? 2 : 1))
+    let isRepeated = action.isEmpty || place.contains("db2")
+    #expect(world.probes.count { $0.hasPrefix("absent") } == (isRepeated ? 2 : 1))
+  }
+
+  @Test(arguments: [
+    ("step stop on db { check `stop` } BACKUP", "db1"),
+    (#"phase p { STOP step move on db where name == "db2" { run `move` rollback `-` } }"#, "db2"),
+  ])
+  func aHostThatCatchesUpIsCheckedWhateverOthersHaveDone(_ body: String, _ host: String)
+    async throws
+  {
+    let run = try await failedRun(
+      """
+      on failure continue
+      \(body)
+      step look on db { check `look` }
+      step notify { run `notify` rollback `-` }
+      WIPE
+      """)
+    #expect(hosts(of: "notify").count == 1)
+    world.fail("look@\(host)")
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(hosts(of: "wipe") == ["db1", "db2", "db3"].filter { $0 != host })
   }
 
   @Test func theLastLinesNameThem() async throws {

@@ -15,45 +15,9 @@ extension RunState {
     return binding.hosts.map(\.name).filter(hosts.contains)
   }
 
-  /// The read-only tasks that have seen a host which was stranded, or excluded from an earlier change. A resume repeats
-  /// them once the host has caught up, unless their result may have been acted on.
-  package var looksAtLaggingHosts: [TaskID] {
-    var state = self
-    let known = state.outages()
-    if known.isEmpty { return [] }
-    var missed: [Instance: Outage] = [:]
-    func hasMissed(_ statement: Int, batch: [Int], on host: String) -> Bool {
-      let place = Instance(index[statement].name, batch: batch)
-      if missed[place] == nil { missed[place] = state.reach(of: statement, batch: batch).missed }
-      return missed[place]?.hosts.contains(host) == true
-    }
-    let failed = Set(known.values.flatMap(\.hosts))
-    let looks = tasks.values.filter(\.hasSucceeded).map(\.id).filter { id in
-      guard let node = index.node(of: id.step), let step = index.step(id.step), step.action == nil,
-        step.rollback == .notNeeded, !isUndone(id)
-      else { return false }
-      return surroundings(of: node, batch: id.batch).contains { child, parent, scope in
-        guard index[parent].continuesOnFailure else { return false }
-        let outage = state.outage(in: scope, before: child)
-        let hasSeenOutage = id.host == nil || outage.contains(id.host)
-        if outage != (known[scope] ?? Outage()), hasSeenOutage { return true }
-        guard let host = id.host, failed.contains(host) else { return false }
-        return index[parent].children.contains {
-          $0 < child && index[$0].acts && hasMissed($0, batch: scope.batch, on: host)
-        }
-      }
-    }
-    return Dictionary(grouping: looks, by: \.instance).flatMap { isActedOn($0.key) ? [] : $0.value }
-  }
-
-  /// Whether a later action has started anywhere but on the hosts that have their own result of this step.
-  private func isActedOn(_ look: Instance) -> Bool {
-    guard let node = index.node(of: look.path) else { return false }
-    let own = Set(steps[look]?.hosts ?? []).subtracting([.local])
-    return tasks(inBatch: look.batch).contains { id in
-      guard !own.contains(id.target), let later = index.node(of: id.step) else { return false }
-      return later > node && index[later].acts && tasks[id]?.attempts.isEmpty == false
-    }
+  /// The hosts that still lack a step of this statement.
+  mutating func hosts(lacking statement: Int, batch: [Int]) -> Outage {
+    reach(of: statement, batch: batch).missed
   }
 
   /// The scope's outage, with the hosts that its blocks have stranded. It is whole if they have missed a local step.
