@@ -41,6 +41,8 @@ import RunbookReport
 
   /// It has changed nothing, and has itself asked for a new run.
   private static func isRefusal(_ state: RunState) -> Bool {
-    !state.hasTouchedHosts && RunSituation(asJournaled: state).next.main == .startAgain(on: nil)
+    if state.hasTouchedHosts { return false }
+    let next = RunSituation(asJournaled: state).next.main
+    return next == .startAgain(on: nil) || next == .startAgain(on: [])
   }
 }

@@ -13,12 +13,12 @@ package struct NextCommands: Sendable {
     (answers + alternatives + (main.map { [$0] } ?? [])).withoutRepeats
   }
 
-  init(_ state: RunState, status: RunSummary.State, needsNewRun: Bool, result: StatedResult?) {
+  init(_ state: RunState, status: RunSummary.State, newRun: NextCommand?, result: StatedResult?) {
     switch status {
     case .ended where state.description?.notStarted != nil: break
     // A resume would judge the same findings again.
-    case .ended(.failed) where needsNewRun && !state.isRollbackHalted:
-      (main, alternatives) = (.startAgain(on: nil), state.hasSomethingToUndo ? [.rollback] : [])
+    case .ended(.failed) where newRun != nil && !state.isRollbackHalted:
+      (main, alternatives) = (newRun, state.hasSomethingToUndo ? [.rollback] : [])
     case .running:
       answers = state.questionSteps.flatMap { [.approve($0), .deny($0)] }
       alternatives = Self.continuing(state).map { [$0] } ?? []

@@ -39,9 +39,7 @@ package struct RunSituation: Sendable {
     notSelected = state.omittedSteps
     let isOver = if case .ended(let outcome) = status { outcome.isFinal } else { false }
     decisions = RunDecision.available(in: state, isOver: isOver, owner: owner)
-    next = NextCommands(
-      state, status: status, needsNewRun: failures.isVerdict || failures.adviseNewRun,
-      result: result)
+    next = NextCommands(state, status: status, newRun: failures.newRun, result: result)
   }
 
   /// Both kinds of steps that the run leaves out from its start, if it has any.

@@ -81,6 +81,13 @@ extension [TaskFailure] {
     !isEmpty && allSatisfy { $0.remedy?.hasPrefix("start a new run") == true }
   }
 
+  /// The command for a new run, if a resume can't help.
+  var newRun: NextCommand? {
+    guard isVerdict || adviseNewRun else { return nil }
+    let dropsLimit = contains { $0.remedy?.hasPrefix("start a new run without --limit") == true }
+    return .startAgain(on: dropsLimit ? [] : nil)
+  }
+
   /// A check has judged the run's result, and no action has failed that a resume could repeat.
   var isVerdict: Bool {
     contains(where: \.isVerdict) && allSatisfy { $0.isVerdict || !$0.step.changesHost }
