@@ -54,6 +54,12 @@ class Safeguards(Case):
         error = self.assert_fails_unless_waived(fill, "its disk is full", "pg1")
         self.assertIsInstance(error, Hopeless)
 
+    def test_a_disk_that_fills_during_the_probes(self):
+        worked = "h1\t" + self.service()._working()
+        self.disk.side_effect = [(50, 1 << 30), (100, 0)]
+        with self.refused("its disk is full"):
+            self.service().intact(worked)
+
     def test_a_lost_quorum(self):
         lose = partial(self.dcs.configure_mock, return_value=(None, "no leader"))
         self.assert_fails_unless_waived(lose, "DCS can't be read", "DCS")

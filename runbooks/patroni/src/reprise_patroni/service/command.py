@@ -134,13 +134,14 @@ class Service(Rollout):
         retry(lambda: self._kept(worked), float(seconds))
 
     def intact(self, worked: str) -> None:
-        """A full disk comes first, because it explains the other losses."""
+        """The disk comes first, to explain other losses; and last, since the WAL switch may fill it."""
         wanted = self._wanted(worked)
         demand([self._room()], wanted)
         self._kept(worked)
         cluster = self._read()
         if self._speaks_for_leader(cluster, worked):
             demand(self._safeguards(cluster), wanted)
+        demand([self._room()], wanted)
 
     def _room(self) -> Probe:
         return f"storage on {plain(self._name())}", partial(safeguards.room, self.member)
