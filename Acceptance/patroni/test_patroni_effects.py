@@ -4,7 +4,7 @@ import json
 import subprocess
 
 import pytest
-from lab_cluster import eventually
+from lab_cluster import LAB, eventually, run
 from pools import VARIANT, Bench
 from procedures import update, verify_backup
 
@@ -141,6 +141,22 @@ def test_a_new_member_needs_what_the_catalogs_use(cluster):
         cluster.on("pg1", "install", "-m600", "/dev/null", unreadable)
         text = said(cluster.start("add-member", status=1, member="pg4", patience="5m"))
         assert "the clone keeps failing" in text and "Permission denied" in text
+
+
+def test_a_clone_whose_source_is_lost_starts_again(cluster):
+    copying = "SELECT pid FROM pg_stat_progress_basebackup WHERE backup_streamed > 0"
+    with cluster.running({"LAB_SPARES": "1"}):
+        cluster.list_in_inventory(*cluster.all_hosts)
+        cluster.edit("pg2", "s/checkpoint: fast/&, max-rate: 1M/")
+        inputs = {"member": "pg4", "like": "pg2", "patience": "3m"}
+        command = cluster.command(*cluster.arguments("add-member", inputs), "--reconnect-for=5s")
+        with subprocess.Popen(command, stdin=subprocess.DEVNULL):
+            eventually(lambda: cluster.sql("pg1", copying))
+            run(LAB, "lose", "pg1")
+        text = said(cluster.reprise("show", "add-member", status=None).stdout)
+        assert "the clone's source 192.0.2.11 is lost" in text
+        cluster.reprise("resume", "add-member", "--without=pg1", "--yes")
+        assert cluster.sql("pg4", "SELECT status FROM pg_stat_wal_receiver") == "streaming"
 
 
 def test_an_update_that_loses_a_library_restarts_nothing(cluster):

@@ -149,7 +149,7 @@ PROGRAMS = {
         "membership.adding",
         "Adding",
         (
-            (CLUSTER, "address propose follows"),
+            (CLUSTER, "address propose follows end_stuck_clones"),
             ("the member's configuration files", "kit"),
             (NODES, "may_join serves votes relist"),
             ("a change to the DCS's nodes", "enlist delist admit"),

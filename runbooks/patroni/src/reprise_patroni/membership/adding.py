@@ -5,9 +5,13 @@ A PLAN has lines KEY<tab>VALUE, which shell code reads too.
 
 from __future__ import annotations
 
+import contextlib
 import json
+import os
+import signal
 
 from reprise_patroni import releases
+from reprise_patroni.access.network import is_open
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.membership import volumes
 from reprise_patroni.membership.addresses import (
@@ -18,6 +22,7 @@ from reprise_patroni.membership.addresses import (
     relisted,
 )
 from reprise_patroni.membership.base import CHANGE_SECONDS, Membership, client_addresses, tolerance
+from reprise_patroni.membership.clones import Clone, clones_into
 from reprise_patroni.membership.editing import with_values
 from reprise_patroni.membership.etcd_config import EtcdConfig
 from reprise_patroni.membership.installation import Installation, encoded, line, values_in
@@ -35,8 +40,9 @@ from reprise_patroni.membership.voters import (
 )
 from reprise_patroni.postgres import backrest, places
 from reprise_patroni.postgres.needs import Needs
-from reprise_patroni.refusal import Refusal, require
+from reprise_patroni.refusal import Hopeless, Refusal, require
 from reprise_patroni.replacement import question
+from reprise_patroni.rollout.base import UNREADABLE
 from reprise_patroni.system import insist
 
 
@@ -223,7 +229,32 @@ class Adding(Membership):
         node = self._own_node(plan)[1]
         require(node and node.is_up, "the new node of the DCS does not vote yet")
 
+    def _stuck_clones(self) -> list[Clone]:
+        """Those whose source has left the cluster, and does not answer."""
+        data = str(self.member.postgresql.get("data_dir"))
+        lost = [
+            clone
+            for clone in clones_into(data)
+            if all(entry.get("host") != clone.host for entry in self._entries().values())
+            and not is_open(clone.host, clone.port)
+        ]
+        # One that was only trying to connect has ended meanwhile.
+        return [clone for clone in lost if clone in clones_into(data)]
+
+    def end_stuck_clones(self) -> None:
+        """Patroni then clones the present leader."""
+        stuck = []
+        # Without the DCS nothing is known to be lost, and the step's checks wait for it.
+        with contextlib.suppress(*UNREADABLE):
+            stuck = self._stuck_clones()
+        for clone in stuck:
+            print(f"ending pg_basebackup ({clone.process}), since {clone.host} is lost")
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(clone.process, signal.SIGTERM)
+
     def follows(self) -> None:
+        if stuck := self._stuck_clones():
+            raise Hopeless(f"the clone's source {stuck[0].host} is lost: resume to clone again")
         cluster = self._read()
         me = cluster.member(self._name())
         hint = ", and the cluster is paused" * cluster.is_paused
