@@ -157,6 +157,7 @@ class Cluster:
         text = self.refuses(reason, runbook, *options, **inputs)
         assert "After fixing it, start again:" in text, text
         assert "reprise resume" not in " ".join(text.split()).partition(reason)[2], text
+        return text
 
     def events(self, name):
         history = self.reprise("history", name, "--events", "--json").stdout
