@@ -107,6 +107,10 @@ class Probes(Case):
         service.waived = {"shop"}
         service.kept(worked)
 
+    def test_may_stop_takes_a_database_by_its_own_name(self):
+        worked = "h1\tPostgreSQL on pg1; queries to caf%C3%A9 through lb:6432"
+        self.assertEqual(self.on("pg1", Service, "\ncafé\n")._wanted(worked), {"PostgreSQL on pg1"})
+
     def test_a_pooler_may_share_its_host_with_several_members(self):
         for entry in self.entries.values():
             entry["host"] = "192.0.2.1"

@@ -100,7 +100,8 @@ class Service(Rollout):
         """The context has a line each for the host's address and may_stop, and then its PgBouncers."""
         super().__init__(member, "")
         self.address, waived, self.listed = context.split("\n", 2)
-        self.waived = set(waived.replace(",", " ").split())
+        names = waived.replace(",", " ").split()
+        self.waived = {*names, *map(quote, names)}
 
     def working(self) -> str:
         """Nothing if the member is down."""
