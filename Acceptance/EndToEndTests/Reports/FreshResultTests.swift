@@ -51,6 +51,26 @@ struct FreshResultTests {
       """, "ends 0 run work; ends 0 show; [ \"$(head -n 1 said)\" = '\(shown)' ]")
   }
 
+  @Test(arguments: [
+    ("state", "check `true`", 0, 2), ("state", "check `false`", 1, 3), ("state", "", 0, 3),
+    ("other", "check `true`", 0, 3), ("state", "check `true` } step more { check `true`", 0, 3),
+  ])
+  func aSuccessShowsWhatItsLastStepChecked(
+    _ name: String, check: String, status: Int, shown: Int
+  ) async throws {
+    let place = try Workplace()
+    let count = "echo >> \(place.directory)/looks; echo look $(wc -l < \(place.directory)/looks)"
+    try await place.expect(
+      "step look { output state from `\(count)` fresh result } use outer",
+      """
+      mkdir -p runbooks/parts; echo 'part outer { use inner }' > runbooks/parts/outer.runbook
+      echo 'part inner { step judge { output \(name) from `\(count)` result \(check) } }' \\
+        > runbooks/parts/inner.runbook
+      ends \(status) run work; grep -x 'look \(shown)' said; [ "$(wc -l < looks)" = \(shown) ]
+      if grep -x 'look 1' said; then exit 1; fi
+      """)
+  }
+
   @Test func needsAReadOnlyStep() async throws {
     try await Workplace().expect(
       #"step act { run `true` output state from `true` fresh no rollback "a test" }"#,

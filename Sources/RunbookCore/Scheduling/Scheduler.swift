@@ -90,7 +90,8 @@ package enum Scheduler {
   /// Records the final event, but only after the locks on the hosts are released. A crash in between leaves
   /// an open run that takes its locks again, never an ended run that still holds one.
   private static func finish(_ outcome: RunOutcome, _ pass: inout SchedulingPass) {
-    guard outcome == .closed || FreshOutputs.areRead(&pass), releasesLocks(&pass) else { return }
+    let isStated: Bool = outcome == .closed || outcome == .succeeded && FreshOutputs.areReplaced(in: pass.state)
+    guard isStated || FreshOutputs.areRead(&pass), releasesLocks(&pass) else { return }
     pass.record(.runEnded(outcome, without: pass.state.namesLeftBehind))
   }
 

@@ -21,6 +21,23 @@ enum FreshOutputs {
     return true
   }
 
+  /// Whether the last step has just restated every `fresh` result, and passed a check. Another reading could
+  /// contradict the outcome.
+  static func areReplaced(in state: RunState) -> Bool {
+    guard state.index.hasFreshOutputs, let since = state.owner.since,
+      let last = state.tasks(where: { $0.endOrder != nil })
+        .max(by: { $0.endOrder ?? 0 < $1.endOrder ?? 0 }),
+      last.outcome == .done, let ended = last.endedAt, ended >= since,
+      let step = state.index.step(last.id.step), !step.checks.isEmpty, !step.hasFreshOutputs
+    else { return false }
+    let stated: [String] = step.outputs.filter { $0.isResult == true }.map(\.name)
+      .filter { state.outputs[state.slot(of: $0, by: last.id)]?.environmentText.isEmpty == false }
+    return !stated.isEmpty
+      && state.index.steps.flatMap(\.outputs).allSatisfy {
+        $0.isFresh != true || $0.isResult != true || stated.contains($0.name)
+      }
+  }
+
   /// Whether the run waits for a person, or stops as soon as its running actions have ended.
   static func isStopping(_ pass: SchedulingPass) -> Bool {
     guard pass.state.index.hasFreshOutputs, pass.state.owner.refusedLocks.isEmpty else {
