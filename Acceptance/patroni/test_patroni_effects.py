@@ -209,3 +209,38 @@ def test_a_backup_has_all_that_its_catalog_lists(cluster):
             procedure.backrest("--type=full", "backup")
             text = said(cluster.start("verify-backup", status=1))
             assert "DAMAGED" in text and words in text and "reprise rollback" not in text
+
+
+def test_a_worse_summary_fails_the_run(cluster):
+    """The service probes begin after the question, so they excuse a member that stops before it."""
+    with cluster.running({}):
+        arguments = cluster.arguments("switchover", {"candidate": "pg2"})
+        cluster.reprise(*(one for one in arguments if one != "--yes"), status=75)
+        cluster.on("pg3", "systemctl", "stop", "patroni")
+        eventually(lambda: "pg3" not in cluster.rest("pg1", "/cluster"))
+        done = cluster.reprise("resume", "switchover", "--yes", status=1)
+        assert "before this run: pg3: PostgreSQL is down" in said(done.stdout + done.stderr)
+        cluster.on("pg3", "systemctl", "start", "patroni")
+        assert cluster.leader() == "pg2"
+        done = cluster.reprise("resume", "switchover")
+        text = said(done.stdout + done.stderr)
+        assert text.count("Writes are accepted on pg2") == 1 and "is down" not in text
+
+
+def test_only_a_consumer_that_answers_is_required(cluster):
+    senders = "SELECT count(*) FROM pg_stat_replication WHERE application_name ~ 'live|silent' AND "
+    with cluster.running({}):
+        cluster.configure(postgresql={"parameters": {"wal_sender_timeout": "1h"}})
+        for name in ("live", "silent"):
+            login = f"host=pg1 user=replicator password=lab-replication-password application_name={name}"
+            cluster.on("pg3", "mkdir", f"/tmp/{name}")
+            receive = ("pg_receivewal", "-D", f"/tmp/{name}", "-d", login)
+            cluster.on("pg3", "systemd-run", "--unit", name, *receive)
+        eventually(lambda: cluster.sql("pg1", senders + "write_lsn IS NOT NULL") == "2")
+        cluster.on("pg3", "systemctl", "kill", "--signal=STOP", "silent")
+        eventually(
+            lambda: cluster.sql("pg1", senders + "reply_time < now() - '15s'::interval") == "1"
+        )
+        cluster.start("configure", set="work_mem=8MB")
+        journal = json.dumps(cluster.events("configure"))
+        assert "the consumer live" in journal and "the consumer silent" not in journal

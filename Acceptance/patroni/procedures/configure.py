@@ -79,7 +79,10 @@ class Procedure(Base):
             },
         }.items():
             self.cluster.refuses(reason, "configure", **inputs)
-        self.cluster.refuses("would also reach", "configure", "--limit=pg1", set="work_mem=8MB")
+        said = self.cluster.refuses(
+            "would also reach", "configure", "--limit=pg1", set="work_mem=8MB"
+        )
+        assert "--limit" not in said.partition("reprise run ")[2] and "reprise run " in said, said
 
     def overrides_are_found(self):
         cluster = self.cluster

@@ -17,6 +17,7 @@ PROGRAMS = {
     "command": "dispatch",
     "successor": "access.successor",
     "condition": "diagnosis.condition",
+    "setbacks": "diagnosis.setbacks",
 }
 
 if __name__ == "__main__":
@@ -29,7 +30,7 @@ if __name__ == "__main__":
     if len(sys.argv) < 2 or sys.argv[1] not in PROGRAMS:
         print("expected a program:", ", ".join(PROGRAMS), file=sys.stderr)
         sys.exit(2)
-    if sys.argv[1] in ("examine", "diagnose", "condition"):
+    if sys.argv[1] in ("examine", "diagnose", "condition", "setbacks"):
         # These end within seconds, and spend most of that on imports.
         gc.disable()
     importlib.import_module("reprise_patroni." + PROGRAMS[sys.argv[1]]).main(sys.argv[2:])

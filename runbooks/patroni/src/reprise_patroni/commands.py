@@ -134,6 +134,7 @@ PROGRAMS = {
         "Configuring",
         (
             *ROLLING,
+            (CLUSTER, "covers_cluster"),
             (f"the inputs, GET /cluster and {CONFIG}", "plan"),
             ("postgres -C with the new values, pg_hba_file_rules and pg_stat_activity", "inspect"),
             (EARLIER, "work difference"),

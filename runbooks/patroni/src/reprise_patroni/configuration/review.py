@@ -36,16 +36,19 @@ CITUS = {
 
 
 class Reviewing(Restarting):
+    def covers_cluster(self) -> None:
+        """Patroni gives the change to every member. `plan` names those that are down."""
+        if not any("problem" in found for found in self.hosts.values()):
+            others = ", ".join(m.name for m in self._read().members if m.name not in self.surveyed)
+            require(not others, f"the change would also reach {others}, which the run leaves out")
+
     def plan(self, assignments: str, resets: str, add: str, remove: str, replace: str) -> str:
-        """Patroni gives the change to every member, so every member must be checked."""
         values, has_rules = requested(assignments, resets), bool(add or remove or replace)
         require(values or has_rules, "give set, reset, add_hba, remove_hba or pg_hba")
         down = [f"{host}: {f['problem']}" for host, f in self.hosts.items() if "problem" in f]
         require(not down, "; ".join(down) + ". Run patroni/repair")
         cluster = self._read()
         cluster.require_unpaused()
-        others = ", ".join(m.name for m in cluster.members if m.name not in self.surveyed)
-        require(not others, f"the change would also reach {others}, which the run leaves out")
         require(
             not (cluster.is_synchronous and "synchronous_standby_names" in values),
             "Patroni manages synchronous_standby_names in synchronous mode",
