@@ -212,19 +212,24 @@ def test_a_backup_has_all_that_its_catalog_lists(cluster):
 
 
 def test_a_worse_summary_fails_the_run(cluster):
-    """The service probes begin after the question, so they excuse a member that stops before it."""
+    """The service probes begin after the question, so they excuse what is lost before it."""
+
+    def exclude(host, is_excluded):
+        cluster.edit(host, "$a tags: {nofailover: true}" if is_excluded else "/^tags:/d")
+        eventually(lambda: ("tags" in cluster.status(host)) == is_excluded)
+
     with cluster.running({}):
-        arguments = cluster.arguments("switchover", {"candidate": "pg2"})
+        arguments = cluster.arguments("configure", {"set": "work_mem=8MB"})
         cluster.reprise(*(one for one in arguments if one != "--yes"), status=75)
-        cluster.on("pg3", "systemctl", "stop", "patroni")
-        eventually(lambda: "pg3" not in cluster.rest("pg1", "/cluster"))
-        done = cluster.reprise("resume", "switchover", "--yes", status=1)
-        assert "before this run: pg3: PostgreSQL is down" in said(done.stdout + done.stderr)
-        cluster.on("pg3", "systemctl", "start", "patroni")
-        assert cluster.leader() == "pg2"
-        done = cluster.reprise("resume", "switchover")
+        exclude("pg2", True)
+        exclude("pg3", True)
+        done = cluster.reprise("resume", "configure", "--yes", status=1)
+        assert "before this run: A failover would NOT work" in said(done.stdout + done.stderr)
+        assert cluster.sql("pg1", "SHOW work_mem") == "8MB"
+        exclude("pg2", False)
+        done = cluster.reprise("resume", "configure")
         text = said(done.stdout + done.stderr)
-        assert text.count("Writes are accepted on pg2") == 1 and "is down" not in text
+        assert text.count("A failover would work now") == 1 and "NOT work" not in text
 
 
 def test_only_a_consumer_that_answers_is_required(cluster):

@@ -26,6 +26,7 @@ def without(*hosts):
         ("unmanaged-primary", "SEVERAL"),
         ("dcs-unreachable", "DCS can't be read"),
         ("dcs-full", "etcd is full"),
+        ("clients-blocked", "Clients WAIT"),
         ("paused", "PAUSED"),
         ("disk-full", "its disk is full"),
         ("replica-stopped", "PostgreSQL is down"),

@@ -11,13 +11,20 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, cluster_of_run
+from reprise_patroni.diagnosis.consumers import troubled
 from reprise_patroni.diagnosis.outlook import (
     failover_of,
     has_full_disk,
     promotion_obstacle,
     writers,
 )
-from reprise_patroni.diagnosis.overview import ENGLISH, about_failover, about_writes, rows_of
+from reprise_patroni.diagnosis.overview import (
+    ENGLISH,
+    about_failover,
+    about_writes,
+    listed,
+    rows_of,
+)
 from reprise_patroni.facts import Facts
 
 # A primary is judged by its writes. A delayed replica streams only once its delay has passed.
@@ -33,8 +40,8 @@ class Trouble(NamedTuple):
 
 def outsiders(c: Cluster, before: list[str]) -> set[str]:
     """The members that the run never reached. Only the service probes can judge them."""
-    listed = {name for names in c.from_dcs(Facts.dcs_members) for name in names}
-    return listed - {c.name_in_dcs(m) for m in c.members if f"absent:{m.name}" not in before}
+    members = {name for names in c.from_dcs(Facts.dcs_members) for name in names}
+    return members - {c.name_in_dcs(m) for m in c.members if f"absent:{m.name}" not in before}
 
 
 def obstacles(c: Cluster, members: list[MemberFacts]) -> list[str]:
@@ -61,6 +68,8 @@ def troubles(c: Cluster, due: list[MemberFacts], before: list[str]) -> Iterator[
         yield Trouble("split", "", about_writes(c, ENGLISH))
     if lacks_writer(c, before):
         yield Trouble("commits", "commits", about_writes(c, ENGLISH))
+    if hosts := troubled(c):
+        yield Trouble("clients", "clients", ENGLISH["clients"].format(listed(hosts)))
     if not c.dcs_readers:
         yield Trouble("DCS", "DCS", "The DCS can't be read.")
     if c.is_paused:
