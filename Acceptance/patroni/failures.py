@@ -178,9 +178,6 @@ class Cell:
                 )
 
     def check_success(self, screen):
-        if (self.name, self.fault.lost) == ("add-member", "pg1"):
-            # A secret output is lost with that host, so the engine reads no final condition.
-            screen = re.sub(r"It is UNKNOWN[^(]*\(the default", "", screen)
         if self.name == "restore" and self.fault.lost:
             # This keeps the lost replica from being promoted with the former data.
             screen = screen.replace("check_timeline is still CHANGED", "")
