@@ -64,7 +64,9 @@ class Operator:
         assert all("--state" in c for c in offers if c.startswith("reprise resume")), screen
         if "If pg1 is lost for good" in screen:
             assert len({c for c in offers if "--without" in c}) == 1, screen
-        for_the_lost = [c for c in offers if f"--without {self.fault.lost}" in c or "failover" in c]
+        for_the_lost = [
+            c for c in offers if re.search(f"--without {self.fault.lost}|^patronictl", c)
+        ]
         if self.fault.lost and for_the_lost:
             return for_the_lost[0]
         if "start a new run" in " ".join(screen.split()):

@@ -79,3 +79,10 @@ def test_a_leader_may_be_outside_the_run_but_not_lost():
     assert "commits" not in amiss(led_elsewhere)
     assert judged(led_elsewhere, led_elsewhere) == ""
     assert "UNKNOWN whether writes" in judged(led_elsewhere)
+
+
+@pytest.mark.parametrize("name", ["paused_pools", "synchronous_node_count", "check_timeline"])
+def test_a_setting_must_be_restored_unless_it_guards_against_a_lost_replica(name):
+    left = recorded("healthy", pg1={"temporary": [f"{name}\tab12\tnull"]})
+    assert (f"may_stop={name}" in judged(left)) == (name != "check_timeline")
+    assert judged(left, left) == ""

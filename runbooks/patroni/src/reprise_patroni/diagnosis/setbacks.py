@@ -76,6 +76,9 @@ def troubles(c: Cluster, due: list[MemberFacts], before: list[str]) -> Iterator[
         yield Trouble("pause", "failover", "Patroni is PAUSED.")
     elif c.dcs_readers and has_lost_heir(c, due, before):
         yield Trouble("failover", "failover", about_failover(c, ENGLISH))
+    # A restore leaves check_timeline on to keep a lost replica from being promoted.
+    for name in sorted(c.temporary.keys() - {"pause", "check_timeline"}):
+        yield Trouble(f"changed:{name}", name, f"{name} is still set.")
     for m, row in zip(c.members, rows_of(c)):
         name, text = c.name_in_dcs(m) or m.name, f"{m.name}: {ENGLISH[row.states[0]]}."
         if m in due and has_full_disk(m):
