@@ -141,7 +141,7 @@ class Configuring(Reviewing, Switching):
                 ),
                 seconds,
             )
-        retry(self.settled, seconds)
+        retry(lambda: self.settled(direction), seconds)
         self.may_stop("blocking", "false")
         print(f"Restarting for {', '.join(waiting)}", flush=True)
         try:
@@ -151,7 +151,7 @@ class Configuring(Reviewing, Switching):
                 f"{self._name()} did not restart with the changed {', '.join(waiting)}: {error}."
                 " Patroni's log has the reason"
             ) from None
-        retry(self.settled, seconds)
+        retry(lambda: self.settled(direction), seconds)
 
     def restart_leader(
         self, planned: str, max_lag: str, patience: str, run: str, direction: str
@@ -162,7 +162,7 @@ class Configuring(Reviewing, Switching):
             return
         if not retry(lambda: self._waiting(planned, direction), seconds):
             return
-        retry(self.settled, seconds)
+        retry(lambda: self.settled(direction), seconds)
         cluster = self._read()
         cluster.require_unpaused()
         is_alone = all(
@@ -177,7 +177,7 @@ class Configuring(Reviewing, Switching):
         except Overrun as error:
             # A rollback would only make the clients wait again.
             print(error, file=sys.stderr, flush=True)
-        retry(self.settled, seconds)
+        retry(lambda: self.settled(direction), seconds)
 
     def _waiting(self, planned: str, direction: str) -> list[str]:
         """The parameters for which this member must restart. A rollback spares a server that has

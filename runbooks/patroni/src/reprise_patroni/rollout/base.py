@@ -51,14 +51,16 @@ class Rollout:
         # The cluster as it was last read, for a failure to quote.
         self.seen = ""
 
-    def settled(self) -> None:
-        """Replication is as good as at the start of the run."""
+    def settled(self, direction: str = "forward") -> None:
+        """Replication is as good as at the start of the run. A rollback gets the survey that its
+        action had, with the hosts lost since. So `back` waits for no member that has left the DCS."""
         cluster = self._read()
         leader, me = cluster.leader, cluster.member(self._name())
         if not me.runs:
             raise Refusal(f"{me.name} is {me.state}")
+        due = {m.name for m in cluster.members} if direction == "back" else set(self.surveyed)
         for name, facts in self.surveyed.items():
-            if facts["follows"] and name != leader.name:
+            if facts["follows"] and name in due - {leader.name}:
                 if not cluster.streams(cluster.member(name)):
                     raise Refusal(f"{name} does not stream")
         if cluster.is_synchronous and any(f["synchronous"] for f in self.surveyed.values()):
