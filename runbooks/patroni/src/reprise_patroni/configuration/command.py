@@ -44,7 +44,10 @@ class Configuring(Reviewing, Switching):
         self._require_loaded(change)
 
     def remainder(self, planned: str) -> str:
-        return "; ".join(self._undoing(Change.load(planned))[1])
+        """A write that had timed out may have reached the DCS after `revert`."""
+        body, foreign = self._undoing(Change.load(planned))
+        late = [*section(body.get("parameters")), *body.keys() - {"parameters"}]
+        return "; ".join(foreign + [f"the DCS still has the new {name}" for name in late])
 
     def wanted(self, planned: str) -> None:
         if names := Change.load(planned).overwritten(self._get("/config")):
@@ -70,9 +73,14 @@ class Configuring(Reviewing, Switching):
     def _write(
         self, change: Change, rest: Callable[[Change], tuple[Json, list[str]]], seconds: float
     ) -> None:
+        """Patroni applies a PATCH to its cache before the DCS, and shows it even if that has failed."""
+        unsent: Json = {}
+
         def attempt() -> None:
-            if body := rest(change)[0]:
-                temporary.patch(self.member, {"postgresql": body})
+            nonlocal unsent
+            if unsent := rest(change)[0] or unsent:
+                temporary.patch(self.member, {"postgresql": unsent})
+                unsent = {}
                 raise Refusal("Patroni does not show the change")
 
         retry(attempt, min(seconds, WRITE_SECONDS))
