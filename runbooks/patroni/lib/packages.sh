@@ -42,6 +42,10 @@ apt_install() {
     fi
     set -- "$@" "$package"
   done
+  # After a power cut in dpkg, apt refuses to work until this has run. It repairs what this can't.
+  if [ -n "$(ls /var/lib/dpkg/updates)" ]; then
+    without_restarts dpkg --force-confdef --force-confold --configure --pending || :
+  fi
   without_restarts apt-get -q --yes --only-upgrade --no-remove ${wanted:+--allow-downgrades} \
     -o DPkg::Lock::Timeout=300 -o DPkg::Options::=--force-confdef -o DPkg::Options::=--force-confold \
     install "$@"
