@@ -6,16 +6,19 @@ The exit status is 1 for a refusal, 2 if something can't be read, and 3 if waiti
 
 from __future__ import annotations
 
+import contextlib
 import importlib
 import json
 import os
 import signal
 import sys
+from pathlib import Path
 from typing import Any
 
 from reprise_patroni.access.dcs import ask_dcs
 from reprise_patroni.access.member import Member
 from reprise_patroni.commands import CLUSTER, PROGRAMS
+from reprise_patroni.postgres.space import fullest_disk, is_full
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.topology import Leaderless
 
@@ -43,23 +46,24 @@ def execute(name: str, config: str, context: str, command: str, *arguments: str)
         print(f"{name} has no command {command}", file=sys.stderr)
         return 2
     commands: Any = None
+    member = Member({})
     try:
         module = importlib.import_module(f"{__package__}.{program.module}")
-        commands = getattr(module, program.name)(Member.from_config(config), context)
+        member = Member.from_config(config)
+        commands = getattr(module, program.name)(member, context)
         result = getattr(commands, command)(*arguments) or ""
         sys.stdout.flush()
         sys.stdout.buffer.write(result.encode(errors="surrogateescape"))
     except Refusal as error:
         reason = (
-            with_state_of_dcs(str(error), commands.member)
-            if isinstance(error, Leaderless)
-            else str(error)
+            with_state_of_dcs(str(error), member) if isinstance(error, Leaderless) else str(error)
         )
         seen = getattr(commands, "seen", "") if call == CLUSTER else ""
+        reason = with_state_of_disk(reason, member)
         explain(reason, *((error.asked, error.answer) if error.asked else (call, seen)))
         return error.status
     except Exception as error:
-        explain(f"{type(error).__name__}: {error}", call, "")
+        explain(with_state_of_disk(f"{type(error).__name__}: {error}", member), call, "")
         return 2
     return 0
 
@@ -70,6 +74,16 @@ def explain(reason: str, asked: str, answer: str) -> None:
     for label, text in (("asked", asked), ("answer", answer)):
         if text:
             print(f"{label}:", " ".join(text.split())[:LONGEST_QUOTE], file=sys.stderr)
+
+
+def with_state_of_disk(reason: str, member: Member) -> str:
+    """A server that runs out of space only drops the connection, and a rollback frees some again."""
+    with contextlib.suppress(OSError):
+        if (data := member.postgresql.get("data_dir")) and "disk is full" not in reason:
+            percent, free = fullest_disk(Path(str(data)))
+            if is_full(percent, free):
+                return f"{reason.rstrip()} (this host's disk is full: {free >> 20} MiB free)"
+    return reason
 
 
 def with_state_of_dcs(reason: str, member: Member) -> str:
