@@ -86,6 +86,7 @@ AFTERCARE = Program(
         ("REINDEX INDEX", "reindex"),
         ("ALTER EXTENSION … UPDATE", "update_extensions"),
         ("vacuumdb --analyze-only", "estimate analyze"),
+        ("REINDEX INDEX, ALTER EXTENSION … UPDATE and vacuumdb --analyze-only", "redo"),
         ("SELECT reltuples FROM pg_class", "unanalyzed"),
     ),
 )

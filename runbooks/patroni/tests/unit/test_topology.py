@@ -129,6 +129,23 @@ class Restarts(Case):
         with self.refused("pg3 does not stream"):
             self.on("pg2", Restarting, before).settled()
 
+    def test_a_rollback_waits_only_for_members_that_are_left(self):
+        commands = self.on("pg2", Restarting, self.survey())
+        self.stop_streaming("pg3")
+        with self.refused("pg3 does not stream"):
+            commands.settled("back")
+        self.listing["members"].remove(self.entries["pg3"])
+        commands.settled("back")
+        with self.refused("pg3 is not among"):
+            commands.settled()
+
+    def test_an_election_is_no_change_of_leader(self):
+        commands = self.on("pg2", Switching, self.survey())
+        with self.refused("has changed from pg3 to pg1"):
+            commands.led_by("pg3", "pg2")
+        self.listing["members"].remove(self.entries["pg1"])
+        commands.led_by("pg1", "pg2")
+
     def test_raft_with_two_nodes_can_spare_neither(self):
         raft = {"self_addr": "here:1", "partner_addrs": ["second:1"]}
         with mock.patch.multiple(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from reprise_patroni.postgres.server import JOBS
-from reprise_patroni.refusal import Refusal
+from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement import indexes
 from reprise_patroni.replacement.outage import Outage
 from reprise_patroni.system import run
@@ -90,6 +90,18 @@ class Aftercare(Outage):
                         raise
                     skipped.append(f"⚠ {table['name']} has no statistics: {error}\n")
         return "".join(skipped)
+
+    def redo(self) -> str:
+        """After a failover: the former leader's work may be unfinished, or not replicated."""
+        warnings, failures = [], []
+        for item in self.member.databases():
+            for work in (self.reindex, self.update_extensions, self.analyze):
+                try:
+                    warnings.append(work(item) or "")
+                except Refusal as error:
+                    failures.append(str(error))
+        require(not failures, "; ".join(failures))
+        return "".join(warnings)
 
     def unanalyzed(self) -> str:
         """What `analyze` had to skip."""

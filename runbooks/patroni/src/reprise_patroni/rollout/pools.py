@@ -81,6 +81,7 @@ class Pausing(Routing):
 
         def resume(pause: str) -> None:
             own._resume(resumed.setdefault(pause, set()))
+            require(own._pause_of_run(run)() != pause, "the pause is still noted")
 
         limit, seconds = self._max_pause + WATCHER_GRACE, 2 * float(patience) + WATCHER_SPARE
         kept = [one for console in own._consoles.values() for one in console.descriptors]

@@ -54,9 +54,11 @@ class Switching(Pausing):
         return leader
 
     def led_by(self, former: str, wanted: str) -> None:
-        leader = self._read().leader.name
-        if wanted and leader not in (former, wanted):
-            raise Refusal(f"the leader has changed from {former} to {leader}")
+        """An election is no reason for a new run: what follows waits for its outcome."""
+        with contextlib.suppress(Leaderless, *UNREADABLE):
+            leader = self._read().leader.name
+            if wanted and leader not in (former, wanted):
+                raise Refusal(f"the leader has changed from {former} to {leader}")
 
     def may_switch(self, former: str, wanted: str, max_lag: str) -> None:
         cluster = self._read()
@@ -79,6 +81,9 @@ class Switching(Pausing):
     ) -> None:
         """Patroni refuses unless `former` still leads, so this never switches twice."""
         seconds = float(patience)
+        if retry(lambda: self._read().leader.name, seconds) != former:
+            self.replaced(former, wanted)
+            return
         try:
             name = retry(lambda: self._read().successor(wanted, int(max_lag)).name, seconds)
         except Leaderless:
