@@ -69,7 +69,12 @@ class Operator:
         ]
         if self.fault.lost and for_the_lost:
             return for_the_lost[0]
-        if "start a new run" in " ".join(screen.split()):
+        words = " ".join(screen.lower().split())
+        assert "edit the runbook" not in words, screen
+        if self.fault.lost and "if a host is lost, roll back" in words and not self.typed[1:]:
+            return next(c for c in offers if c.startswith("reprise rollback"))
+        is_fixed = not self.fault.lost and "resume when that is fixed" in words
+        if "start a new run" in words and not is_fixed:
             return None
         return next((c for c in reversed(offers) if c.startswith("reprise resume")), None)
 
@@ -228,6 +233,10 @@ class Cell:
             self.procedure.verify_despite(self.fault.lost)
             if self.name != OBSERVER:
                 self.check_success(screen)
+        else:
+            assert operator.is_removed or not self.fault.signs, "no screen has named the fault"
+            if "its changes were rolled back" in screen:
+                self.procedure.verify_undone(self.fault.lost)
         typed = "; ".join(operator.typed) or "nothing"
         print(
             f"{ending}; the run is {state}; longest outage {writer.outage():.0f} s; typed {typed}"

@@ -46,6 +46,9 @@ class Base:
         """For failures.py: what a run that says it has succeeded must have done. `lost` is the host
         that is gone for good, if any."""
 
+    def verify_undone(self, lost):
+        """For failures.py: what must hold if the run says that its changes were rolled back."""
+
     def check_ending(self, lost):
         """For failures.py: what must hold however the run has ended."""
 

@@ -227,6 +227,13 @@ def test_a_worse_summary_fails_the_run(cluster):
         assert "before this run: A failover would NOT work" in said(done.stdout + done.stderr)
         assert cluster.sql("pg1", "SHOW work_mem") == "8MB"
         exclude("pg2", False)
+        cluster.configure(
+            paused_pools=1, reprise={"paused_pools": {"run": "x", "was": "null", "is": "1"}}
+        )
+        done = cluster.reprise("resume", "configure", status=1)
+        forget = "patronictl edit-config -s paused_pools=null"
+        assert forget in said(done.stdout + done.stderr)
+        cluster.on("pg2", *forget.split(), "--force")
         done = cluster.reprise("resume", "configure")
         text = said(done.stdout + done.stderr)
         assert text.count("A failover would work now") == 1 and "NOT work" not in text

@@ -40,6 +40,12 @@ class Procedure(Base):
                 lambda host=host: self.cluster.sql(host, "SHOW max_connections") == "120", 60
             )
 
+    def verify_undone(self, lost):
+        query = "SELECT current_setting('max_connections'), current_setting('work_mem')"
+        for host in set(self.cluster.hosts) - {lost}:
+            assert eventually(lambda host=host: self.cluster.sql(host, query), 60) == "100|4MB"
+        assert "work_mem" not in self.cluster.on("pg2", "etcdctl", "get", "/service/main/config")
+
     def check_ending(self, lost):
         assert_running(["pg2"])
 

@@ -36,6 +36,10 @@ class Procedure(Base):
         times = self.cluster.each("postmaster_start_time")
         assert max(times) == times[self.cluster.hosts.index(self.former)], times
 
+    def verify_despite(self, lost):
+        for host in set(self.cluster.hosts) - {lost}:
+            assert self.cluster.sql(host, "SHOW max_connections") == str(self.raised)
+
     def verify(self):
         self.assert_applied(self.raised)
         self.assert_order()

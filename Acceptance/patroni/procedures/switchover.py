@@ -19,6 +19,9 @@ class Procedure(Base):
         self.cluster.rest(self.successor, "/primary")
         assert self.cluster.status(self.former)["replication_state"] == "streaming"
 
+    def verify_despite(self, lost):
+        self.cluster.rest(self.successor, "/primary")
+
     def afterwards(self):
         self.cluster.reprise("rollback", "switchover", "--yes")
         self.cluster.rest(self.former, "/primary")

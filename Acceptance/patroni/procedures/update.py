@@ -10,6 +10,8 @@ from lab_cluster import LAB, run
 from procedures import restart
 
 SOURCE = "postgresql-15"
+# What a power cut leaves of dpkg's journal.
+INTERRUPTED = "/var/lib/dpkg/updates/0000"
 APT = ("env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "--yes", "--allow-downgrades")
 
 
@@ -73,7 +75,12 @@ class Procedure(restart.Procedure):
         self.former = cluster.leader()
         self.replicas = [host for host in cluster.hosts if host != self.former]
 
+    def inputs(self, writer):
+        self.cluster.on(self.replicas[0], "touch", INTERRUPTED)
+        return {}
+
     def maintain(self, host, build=None):
+        self.cluster.on(host, "rm", "-f", INTERRUPTED)
         self.cluster.on(host, *APT, "update")
         self.cluster.on(host, *APT, "install", *self.packages(build or self.new))
         super().maintain(host)
@@ -84,6 +91,10 @@ class Procedure(restart.Procedure):
     def verify(self):
         self.assert_running(*[self.new] * 3)
         self.assert_order()
+
+    def verify_despite(self, lost):
+        for host in set(self.cluster.hosts) - {lost}:
+            assert self.cluster.status(host)["server_version"] == 150000 + minor(self.new)
 
     def afterwards(self):
         cluster = self.cluster

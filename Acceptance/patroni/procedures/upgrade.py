@@ -67,6 +67,7 @@ class Procedure(Replacing):
         cluster = self.cluster
         run(LAB, "install", str(self.version))
         self.leader = cluster.leader()
+        cluster.sql(self.leader, "CREATE EXTENSION citext VERSION '1.4'")
         for name in self.databases:
             cluster.sql(self.leader, 'CREATE DATABASE "{}"'.format(name.replace('"', '""')))
             self.in_database(
@@ -90,6 +91,14 @@ class Procedure(Replacing):
         for name in self.databases:
             self.in_database(self.leader, name, "ALTER EXTENSION hstore UPDATE; ANALYZE")
         self.backrest("backup")
+
+    def verify_despite(self, lost):
+        outdated = (
+            "SELECT name FROM pg_available_extensions WHERE installed_version <> default_version"
+        )
+        for host in set(self.cluster.hosts) - {lost}:
+            assert self.cluster.status(host)["server_version"] // 10000 == self.version
+            assert not self.cluster.sql(host, outdated)
 
     def verify(self):
         cluster = self.cluster
