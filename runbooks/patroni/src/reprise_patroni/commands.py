@@ -101,7 +101,7 @@ PROGRAMS = {
         (
             *ROLLING,
             *PAUSING,
-            (CLUSTER, "resolve successor side_effects replaced led_by may_switch"),
+            (CLUSTER, "resolve successor side_effects present_leader replaced led_by may_switch"),
             (SWITCH, "switch switch_back"),
             (PATCH, "restore_count"),
             (CONFIG, "count_is_restored"),

@@ -37,3 +37,12 @@ def test_a_rollback_that_only_the_cache_shows_fails():
 def test_a_write_that_arrives_after_the_rollback_is_named():
     assert configuring(dict(CHANGED), []).remainder(CHANGE) == "the DCS still has the new work_mem"
     assert configuring({}, []).remainder(CHANGE) == ""
+
+
+def test_it_is_not_sent_again_over_somebody_elses_value():
+    outcomes = [False, True]
+    commands = configuring({}, outcomes)
+    theirs = {"postgresql": {"parameters": {"work_mem": "9MB"}}}
+    commands._get = lambda path: {} if len(outcomes) == 2 else theirs
+    commands.write(CHANGE, "30")
+    assert outcomes == [True]

@@ -23,6 +23,18 @@ from reprise_patroni.system import insist, read
 WRITE_SECONDS = 30
 
 
+def shown(body: Json, present: object) -> Json:
+    """The part of a PATCH that `present` agrees with."""
+    found: Json = {}
+    for key, value in body.items():
+        if isinstance(value, dict):
+            if part := shown(value, section(present).get(key)):
+                found[key] = part
+        elif value == section(present).get(key):
+            found[key] = value
+    return found
+
+
 class Configuring(Reviewing, Switching):
     def unchanged(self, planned: str) -> None:
         self._read().require_unpaused()
@@ -78,7 +90,8 @@ class Configuring(Reviewing, Switching):
 
         def attempt() -> None:
             nonlocal unsent
-            if unsent := rest(change)[0] or unsent:
+            # Only what the cache still shows is sent again: somebody may have edited it since.
+            if unsent := rest(change)[0] or shown(unsent, self._get("/config").get("postgresql")):
                 temporary.patch(self.member, {"postgresql": unsent})
                 unsent = {}
                 raise Refusal("Patroni does not show the change")

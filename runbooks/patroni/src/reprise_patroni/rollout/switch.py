@@ -47,6 +47,9 @@ class Switching(Pausing):
     def side_effects(self, successor: str) -> str:
         return " ".join(filter(None, [self.pooling(), self.cautions(successor)]))
 
+    def present_leader(self) -> str:
+        return self._read().leader.name
+
     def replaced(self, former: str, wanted: str) -> str:
         leader = self._read().leader.name
         if leader == former or wanted not in ("", leader):
@@ -66,7 +69,7 @@ class Switching(Pausing):
             cluster.successor(wanted, int(max_lag))
 
     def switch_back(self, former: str, max_lag: str, patience: str, run: str = "") -> None:
-        leader = retry(lambda: self._read().leader.name, float(patience))
+        leader = retry(self.present_leader, float(patience))
         if leader != former:
             self.switch(leader, former, max_lag, patience, run, is_return=True)
 
@@ -81,7 +84,7 @@ class Switching(Pausing):
     ) -> None:
         """Patroni refuses unless `former` still leads, so this never switches twice."""
         seconds = float(patience)
-        if retry(lambda: self._read().leader.name, seconds) != former:
+        if retry(self.present_leader, seconds) != former:
             self.replaced(former, wanted)
             return
         try:
