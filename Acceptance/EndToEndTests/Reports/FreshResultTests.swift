@@ -52,7 +52,7 @@ struct FreshResultTests {
   }
 
   @Test(arguments: [
-    ("state", "check `true`", 0, 2), ("state", "check `false`", 1, 3), ("state", "", 0, 3),
+    ("state", "check `true`", 0, 2), ("state", #"check state == """#, 1, 3), ("state", "", 0, 3),
     ("other", "check `true`", 0, 3), ("state", "check `true` } step more { check `true`", 0, 3),
   ])
   func aSuccessShowsWhatItsLastStepChecked(
