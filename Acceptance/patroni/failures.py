@@ -74,7 +74,7 @@ class Operator:
         if self.fault.lost and "if a host is lost, roll back" in words and not self.typed[1:]:
             return next(c for c in offers if c.startswith("reprise rollback"))
         is_fixed = not self.fault.lost and "resume when that is fixed" in words
-        if "start a new run" in words and not is_fixed:
+        if "start a new run" in words and (not is_fixed or "is the leader now" in words):
             return None
         return next((c for c in reversed(offers) if c.startswith("reprise resume")), None)
 
@@ -235,6 +235,7 @@ class Cell:
                 self.check_success(screen)
         else:
             assert operator.is_removed or not self.fault.signs, "no screen has named the fault"
+            assert state != "rollbackFailed", screen
             if "its changes were rolled back" in screen:
                 self.procedure.verify_undone(self.fault.lost)
         typed = "; ".join(operator.typed) or "nothing"
