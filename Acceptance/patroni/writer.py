@@ -69,7 +69,7 @@ class Writer:
 def main(hosts, table):
     import psycopg2
 
-    connection, served = None, time.monotonic()
+    connection = None
     for number in itertools.count():
         try:
             if connection is None:
@@ -77,11 +77,9 @@ def main(hosts, table):
                 connection.autocommit = True
             connection.cursor().execute(f"INSERT INTO {table} VALUES (%s)", [number])
             print(number, time.time(), flush=True)
-            served = time.monotonic()
         except psycopg2.Error:
             connection = None
-        # Logins are costly. This overstates a long outage by at most 2%.
-        time.sleep(max(INTERVAL, min(0.5, (time.monotonic() - served) / 50)))
+        time.sleep(INTERVAL)
 
 
 if __name__ == "__main__":

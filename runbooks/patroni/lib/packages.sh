@@ -42,7 +42,7 @@ apt_install() {
     fi
     set -- "$@" "$package"
   done
-  # After a power cut in dpkg, apt refuses to work until this has run. It repairs what this can't.
+  # After a power cut in dpkg, apt refuses to work until this has run. If this fails, apt may still cope.
   if [ -n "$(ls /var/lib/dpkg/updates)" ]; then
     without_restarts dpkg --force-confdef --force-confold --configure --pending || :
   fi
