@@ -201,9 +201,8 @@ class Cell:
         assert is_current and all(is_current.values()), f"probed before a resume: {is_current}"
 
     def run(self):
-        """Returns the condition of the cluster and the state of the run."""
+        """In a lab that is prepared. Returns the condition of the cluster and the state of the run."""
         cluster, operator = self.cluster, self.operator
-        self.procedure.prepare()
         cluster.configure(synchronous_mode=True, synchronous_mode_strict=False)
         eventually(lambda: any(cluster.each("sync_standby")))
         with Writer(cluster) as writer, PrimaryWatch(cluster) as watch:

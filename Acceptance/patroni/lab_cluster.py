@@ -50,12 +50,12 @@ class Cluster:
         self.upstream = None
 
     @contextlib.contextmanager
-    def running(self, variables):
+    def running(self, variables, *saved):
         """A lab that is up already is used as it is, and stays up."""
         is_new = not self.directory.exists()
         try:
             if is_new:
-                run(LAB, "up", env={**os.environ, **variables})
+                run(LAB, "up", *saved, env={**os.environ, **variables})
             self.inventory = self.directory / "hosts.txt"
             self.hosts, self.spares = (
                 [line.split("@")[1] for line in file.read_text().split()]

@@ -29,7 +29,8 @@ class Base:
         """The reason, if this machine can't get what the procedure needs."""
 
     def prepare(self):
-        """Sets the cluster up, before the client starts."""
+        """Sets the cluster up, before the client starts. The matrix saves the result: it must
+        survive a restart, and the attributes that it sets must be JSON."""
 
     def inputs(self, writer):
         """The run's inputs. The client is writing."""

@@ -6,6 +6,7 @@ import pytest
 from cells import CELLS, RECORDED, STEPS, derived_steps
 from failures import Cell
 from faults import FAULTS, Fault
+from saved_labs import prepared
 
 pytestmark = pytest.mark.soak
 
@@ -22,7 +23,7 @@ class NoFault(Fault):
 def running(cell):
     if reason := cell.procedure.unavailable():
         pytest.skip(reason)
-    return cell.cluster.running(cell.procedure.lab)
+    return prepared(cell.name, cell.procedure)
 
 
 @pytest.mark.parametrize("name", STEPS)

@@ -16,8 +16,11 @@ class Procedure(Base):
     def prepare(self):
         self.former = self.cluster.leader()
         self.replicas = [host for host in self.cluster.hosts if host != self.former]
+
+    def inputs(self, writer):
         self.raised = int(self.cluster.sql(self.former, "SHOW max_connections")) + 10
         self.set_pending(self.raised)
+        return {}
 
     def maintain(self, host):
         self.cluster.on(host, "patronictl", "restart", "--force", "main", host)

@@ -9,6 +9,7 @@ class Procedure(restart.Procedure):
         return {self.cluster.on(host, "cat", file) for host in self.cluster.hosts}
 
     def inputs(self, writer):
+        super().inputs(writer)
         self.before = self.boots()
         self.cluster.on("pg3", "systemctl", "disable", "patroni")
         return {"reboot": "true"}
