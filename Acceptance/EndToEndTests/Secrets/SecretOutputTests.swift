@@ -178,6 +178,30 @@ struct SecretOutputTests {
     #expect(try await place.shell("cat runbooks/restored").text == "first-value")
   }
 
+  @Test(.timeLimit(.minutes(1)), arguments: [false, true])
+  func aRollbackNeedsOnlyThoseThatItMentions(_ isMentioned: Bool) async throws {
+    let place = try Workplace()
+    try place.write("runbooks/secret", Self.secret)
+    try place.write("runbooks/value", "first-value")
+    try place.writeRunbook(
+      "work",
+      """
+        secret pass from file "secret"
+        step read { output token from `: "$pass"; cat value` }
+        step install {
+          run `printf %s "$token" > installed`
+          rollback `\(isMentioned ? #": "$token"; "# : "")rm installed`
+        }
+        step gate { check `false` }
+      """)
+    #expect(try await place.reprise("run", "work").status == 1)
+    try FileManager.default.removeItem(atPath: "\(place.directory)/runbooks/value")
+    let undone = try await place.reprise("rollback", "work", "--yes")
+    #expect((undone.status != 0) == isMentioned, "\(undone.text) \(undone.errorText)")
+    let left = try await place.shell("cat runbooks/installed").text
+    #expect(left == (isMentioned ? "first-value" : ""))
+  }
+
   @Test(.timeLimit(.minutes(1))) func aResumeSaysThatAValueHasChanged() async throws {
     let place = try await failedRun()
     let notice = "the secret output saved of save has changed"

@@ -14,7 +14,7 @@ enum AttemptStarter {
     if purpose == .forward, let reason = pass.state.hosts[site]?.lackOfSpace {
       return pass.end(id, .failed(.notStarted(reason)))
     }
-    switch pass.reloadSecretOutputs(for: id) {
+    switch pass.reloadSecretOutputs(for: id, purpose) {
     case .done: break
     case .underway: return .active
     case .failed(let failure): return pass.fail(id, failure, purpose)

@@ -100,7 +100,7 @@ struct SchedulingPass {
   @discardableResult
   mutating func request(_ effect: Effect, for id: TaskID) -> Bool {
     guard isUp(state.site(of: id)) else { return false }
-    if reloadSecretOutputs(for: id) != .underway { request(effect) }
+    if reloadSecretOutputs(for: id, .forward) != .underway { request(effect) }
     return true
   }
 
@@ -115,9 +115,11 @@ struct SchedulingPass {
     }
   }
 
-  mutating func reloadSecretOutputs(for id: TaskID) -> SecretReloader.Reload {
+  mutating func reloadSecretOutputs(for id: TaskID, _ purpose: Attempt.Purpose)
+    -> SecretReloader.Reload
+  {
     var reloader = reloader
     defer { self.reloader = reloader }
-    return reloader.request(for: id, &self)
+    return reloader.request(for: id, purpose, &self)
   }
 }

@@ -10,8 +10,10 @@ struct SecretReloader {
   private var isReloading: Bool?
 
   /// Requests all secret outputs that this owner lacks. Fails only for those that the task's code mentions.
-  mutating func request(for id: TaskID, _ pass: inout SchedulingPass) -> Reload {
-    let mentioned = reload(readBy: id, readers: [], &pass)
+  mutating func request(for id: TaskID, _ purpose: Attempt.Purpose, _ pass: inout SchedulingPass)
+    -> Reload
+  {
+    let mentioned = reload(readBy: id, purpose, readers: [], &pass)
     return reloadAll(&pass) ? .underway : mentioned
   }
 
@@ -40,12 +42,15 @@ struct SecretReloader {
   /// Requests the secret outputs that the task's code mentions.
   ///
   /// - Parameter readers: the tasks that are waiting for this reload; used to break cycles.
-  private func reload(readBy id: TaskID, readers: Set<TaskID>, _ pass: inout SchedulingPass)
+  private func reload(
+    readBy id: TaskID, _ purpose: Attempt.Purpose, readers: Set<TaskID>,
+    _ pass: inout SchedulingPass
+  )
     -> Reload
   {
     var result = Reload.done
     let readers = readers.union([id])
-    for slot in pass.state.secretSlots(readBy: id) {
+    for slot in pass.state.secretSlots(readBy: id, purpose) {
       // A task can't read a later task's output, even if the name appears in its code.
       guard let writer = pass.state.secretWriters[slot],
         !pass.state.owner.heldOutputs.contains(slot),
@@ -64,7 +69,7 @@ struct SecretReloader {
     if let problem = pass.state.owner.lostOutputs[slot] {
       return .failed(.output(slot.name, "it can't be read again: \(problem)"))
     }
-    let mentioned = reload(readBy: writer, readers: readers, &pass)
+    let mentioned = reload(readBy: writer, .forward, readers: readers, &pass)
     guard mentioned == .done else { return mentioned }
     if pass.isUp(pass.state.site(of: writer)) {
       pass.request(.reloadSecretOutputs(writer))

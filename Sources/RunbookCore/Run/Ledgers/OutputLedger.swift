@@ -71,9 +71,17 @@ extension RunState {
       batch: isByHost ? itemBatch(of: id.instance) : id.batch)
   }
 
-  /// The slots of the secret outputs that the task's code mentions.
-  package func secretSlots(readBy id: TaskID) -> [OutputSlot] {
-    index.secretFlow.readings(of: id.step).flatMap { slots(of: $0, for: id).map(\.slot) }
+  /// The slots of the secret outputs that the task's code mentions. For a rollback, only its own code counts.
+  package func secretSlots(readBy id: TaskID, _ purpose: Attempt.Purpose = .forward) -> [OutputSlot]
+  {
+    var readings = index.secretFlow.readings(of: id.step)
+    if purpose == .rollback, !readings.isEmpty, let step = step(of: id, purpose) {
+      let mentions = step.rollbackCodes.map {
+        Mentions(in: $0, plan.environments[step.environment])
+      }
+      readings = readings.filter { reading in mentions.contains { $0.contains(reading.name) } }
+    }
+    return readings.flatMap { slots(of: $0, for: id).map(\.slot) }
   }
 
   /// Where the values of a reading are kept, by host.
