@@ -345,8 +345,10 @@ package struct PlainLog: Sendable {
     case .answered(let id, let name, let value, let by):
       line.append("  \(id.step): answered by \(by): \(name) = \(value.inputText)")
     case .rediscovered(let id, let name, let value):
-      line.append(
-        "  \(id.step)\(self.state.place([id])): \(name) is now \"\(value.inputText.prefix(200))\"")
+      let text = value.inputText
+      let isShort = text.count <= 80 && !text.contains(where: \.isNewline)
+      let change = isShort ? "is now \"\(text)\"" : "has changed"
+      line.append("  \(id.step)\(self.state.place([id])): \(name) \(change)")
     case .rollbackHalted(let scope, let point):
       state(.failed, "rollback of \(name(scope)) stops at \(point), a point of no return")
     case .scopeReopened(let scope): line.append("\(name(scope)) runs forward again")
