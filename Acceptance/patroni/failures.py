@@ -106,6 +106,9 @@ class Cell:
         return event["event"] == "outputReceived" and event["key"] in self.attempts
 
     def start(self, inputs):
+        if self.name == OBSERVER:
+            # It would choose pg2, which no fault strikes.
+            inputs = {**inputs, "member": "pg3"}
         arguments = self.cluster.arguments(self.runbook, {**inputs, "patience": "40s"})
         with tempfile.TemporaryFile("w+") as screen:
             command = self.cluster.command(*arguments, *OPTIONS, "--json")
@@ -190,6 +193,9 @@ class Cell:
             screen = screen.replace("check_timeline is still CHANGED", "")
         assert not re.search(WORSE, screen), screen
         if self.fault.lost:
+            assert any("--without" in one for one in self.operator.typed), (
+                "a host was dropped unasked"
+            )
             return
         assert "A failover would work now" in screen, screen
         is_current = {}
@@ -230,12 +236,16 @@ class Cell:
         state = json.loads(cluster.reprise("report", self.runbook, "--format=json").stdout)["state"]
         if state == "succeeded":
             self.procedure.verify_despite(self.fault.lost)
-            if self.name != OBSERVER:
+            if self.name == OBSERVER:
+                assert "restores, on pg3" in screen, screen
+            else:
                 self.check_success(screen)
+            for leftover in self.procedure.leftovers(leader):
+                assert re.search(leftover, screen), screen
         else:
             assert operator.is_removed or not self.fault.signs, "no screen has named the fault"
             assert state != "rollbackFailed", screen
-            if "its changes were rolled back" in screen:
+            if state == "rolledBack" or "its changes were rolled back" in screen:
                 self.procedure.verify_undone(self.fault.lost)
         typed = "; ".join(operator.typed) or "nothing"
         print(

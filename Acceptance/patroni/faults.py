@@ -2,7 +2,7 @@
 
 import json
 
-from lab_cluster import LAB, run
+from lab_cluster import LAB, eventually, run
 
 BALLAST = "/var/lib/postgresql/ballast"
 
@@ -41,7 +41,7 @@ class ReplicaLost(LeaderLost):
 
 
 class NoQuorum(Fault):
-    signs = ("DCS",)
+    signs = ("DCS can't",)
 
     def strike(self):
         for host in ("pg2", "pg3"):
@@ -51,6 +51,7 @@ class NoQuorum(Fault):
     def remove(self):
         for host in ("pg2", "pg3"):
             self.cluster.on(host, "systemctl", "start", "--no-block", "etcd")
+        eventually(lambda: self.cluster.on("pg2", "etcdctl", "get", "/service/main/config"))
 
 
 class LeaderFull(Fault):

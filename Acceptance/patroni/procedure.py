@@ -47,6 +47,10 @@ class Base:
         """For failures.py: what a run that says it has succeeded must have done. `lost` is the host
         that is gone for good, if any."""
 
+    def leftovers(self, leader):
+        """For failures.py: patterns for what such a run has left, and must mention."""
+        return []
+
     def verify_undone(self, lost):
         """For failures.py: what must hold if the run says that its changes were rolled back."""
 

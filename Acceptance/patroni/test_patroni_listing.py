@@ -13,7 +13,13 @@ from procedure import NAMES, load
 SETTING_UP = ("__init__", "prepare", "inputs")
 # By whoever calls them, the methods that follow SETTING_UP.
 CALLERS = {
-    "the matrix": ("discarded_since", "check_ending", "verify_despite", "verify_undone"),
+    "the matrix": (
+        "discarded_since",
+        "check_ending",
+        "verify_despite",
+        "verify_undone",
+        "leftovers",
+    ),
     "kill_and_resume": ("verify", "kept", "afterwards"),
     "measure": ("by_hand", "verify", "kept"),
 }

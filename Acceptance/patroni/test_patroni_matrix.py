@@ -5,7 +5,7 @@ import os
 import pytest
 from cells import CELLS, RECORDED, STEPS, derived_steps
 from failures import Cell
-from faults import FAULTS, Fault
+from faults import FAULTS, Fault, LeaderLost
 from saved_labs import prepared
 
 pytestmark = pytest.mark.soak
@@ -18,6 +18,10 @@ assert MUST_SERVE <= set(CELLS)
 class NoFault(Fault):
     def strike(self):
         pass
+
+
+class NewcomerLost(LeaderLost):
+    lost = "pg4"
 
 
 def running(cell):
@@ -37,6 +41,20 @@ def test_without_a_fault(cluster, name):
     if os.environ.get("RECORD"):
         (RECORDED / f"{name}.txt").write_text("\n".join(steps) + "\n")
     assert steps == (RECORDED / f"{name}.txt").read_text().split()
+
+
+def test_a_removal_without_a_node_stops_for_a_lost_replica(cluster):
+    """In the cells, the check of etcd's quorum stops the run anyway."""
+    cell = Cell(cluster, "remove-member", "gone", FAULTS["replica-lost"])
+    with cluster.running({"LAB_MEMBERS": "4"}):
+        assert cell.run() == ("serving", "succeeded")
+
+
+def test_adding_a_member_that_is_lost_fails(cluster):
+    cell = Cell(cluster, "add-member", "follow", NewcomerLost)
+    with running(cell):
+        assert cell.run() == ("serving", "failed")
+    assert "pg4 was not added" in " ".join(cell.operator.screens[-1].split())
 
 
 @pytest.mark.matrix

@@ -1,6 +1,7 @@
 """A fourth member that runs, with its node of etcd. Two nodes would survive none of the faults."""
 
-from membership import address, assert_members, voters
+from lab_cluster import eventually
+from membership import SLOTS, address, assert_members, voters
 from procedure import Base
 
 
@@ -30,3 +31,11 @@ class Procedure(Base):
 
     def verify_despite(self, lost):
         assert address("pg4") not in voters(self.cluster, "pg2")
+
+    def leftovers(self, leader):
+        return [r"The slots? [\w, ]*pg4"] * ("pg4" in self.cluster.sql(leader, SLOTS).split())
+
+    def verify_undone(self, lost):
+        assert address("pg4") in voters(self.cluster, "pg2")
+        assert self.cluster.on("pg4", "systemctl", "is-enabled", "patroni") == "enabled"
+        eventually(lambda: self.cluster.status("pg4")["state"] == "running", 60)

@@ -60,9 +60,9 @@ class Procedure(Replacing):
         eventually(lambda: cluster.rest(self.leader, "/primary"))
         cluster.on(self.leader, "patronictl", "resume", "--wait")
 
-    def has_mistake(self):
+    def has_mistake(self, lost=None):
         query = "SELECT to_regclass('mistake') IS NOT NULL"
-        return [self.cluster.sql(host, query) == "t" for host in self.cluster.hosts]
+        return [self.cluster.sql(host, query) == "t" for host in self.cluster.hosts if host != lost]
 
     def verify(self):
         assert self.cluster.leader() == self.leader
@@ -70,6 +70,12 @@ class Procedure(Replacing):
         self.backrest("check")
         for host in self.cluster.hosts:
             self.cluster.on(host, "sh", "-c", "ls /var/lib/postgresql/15/main.before-*/pg_wal/0*")
+
+    def verify_despite(self, lost):
+        assert not any(self.has_mistake(lost))
+
+    def verify_undone(self, lost):
+        eventually(lambda: all(self.has_mistake(lost)), 90)
 
     def discarded_since(self, leader):
         if self.cluster.sql(leader, "SELECT to_regclass('mistake') IS NULL") == "t":

@@ -3,7 +3,7 @@
 import itertools
 import json
 
-from lab_cluster import LAB, run
+from lab_cluster import LAB, eventually, run
 from replacing import Replacing
 
 DATABASES = ["app", 'it\'s a "db" $HOME', "host=elsewhere", "-café"]
@@ -99,6 +99,11 @@ class Procedure(Replacing):
         for host in set(self.cluster.hosts) - {lost}:
             assert self.cluster.status(host)["server_version"] // 10000 == self.version
             assert not self.cluster.sql(host, outdated)
+
+    def verify_undone(self, lost):
+        for host in set(self.cluster.hosts) - {lost}:
+            version = eventually(lambda h=host: self.cluster.sql(h, "SHOW server_version"), 90)
+            assert version.startswith(self.lab["LAB_POSTGRES"])
 
     def verify(self):
         cluster = self.cluster

@@ -167,6 +167,7 @@ PROGRAMS = {
             ("pg_ctl stop", "halt"),
             (NODES, "may_expel is_expelled relist"),
             ("a change to the DCS's nodes", "expel"),
+            ("SELECT FROM pg_replication_slots", "slot_left"),
             (PATCH, "release_slot restore_retention"),
         ),
     ),

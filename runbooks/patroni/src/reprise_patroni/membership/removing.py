@@ -282,6 +282,12 @@ class Removing(Membership):
             " member that is absent may need one."
         )
 
+    def slot_left(self, plan: str) -> str:
+        slot = slot_name(json.loads(plan)["name"])
+        if self._read().leader.name != self._name() or slot not in self._slots():
+            return ""
+        return f"The slot {slot} keeps WAL until {RETENTION} has passed."
+
     def restore_retention(self) -> None:
         """A member that is down leaves it to the others."""
         if "error" not in self.member.get("/patroni"):

@@ -53,7 +53,10 @@ class Outage(Replacement):
 
     def unchanged(self) -> None:
         """Waits for the pause. Nothing may have failed over since the survey."""
-        require(self._look().is_paused, "somebody has resumed Patroni: start a new run")
+        require(
+            self._look().is_paused,
+            "the primary could not pause Patroni, or somebody has resumed it: start a new run",
+        )
         self._await_pause()
         entries = self.member.get("/cluster").get("members", [])
         leader = "".join(entry["name"] for entry in entries if entry["role"] == "leader")

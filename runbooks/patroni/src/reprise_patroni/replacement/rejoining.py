@@ -19,6 +19,7 @@ from reprise_patroni.system import attempt, insist, run, wait_for
 
 # After that long without a primary, the operator should hear of it.
 ABSENCE_SECONDS = 60
+ELECTION_SECONDS = 30
 
 
 class Origin(NamedTuple):
@@ -199,6 +200,8 @@ class Rejoining(Outage):
         self.unpause()
 
     def leads(self) -> str:
+        """A resume may come during an election."""
+        wait_for(lambda: self._leads() or self._follows(), ELECTION_SECONDS)
         return str(self._leads()).lower()
 
     def healthy(self) -> None:
