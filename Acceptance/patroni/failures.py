@@ -67,11 +67,15 @@ class Operator:
         for_the_lost = [
             c for c in offers if re.search(f"--without {self.fault.lost}|^patronictl", c)
         ]
+        words = " ".join(screen.lower().split())
+        if "skip this rollback" in words:
+            return next(c for c in offers if "--skip-rollback" in c)
         if self.fault.lost and for_the_lost:
             return for_the_lost[0]
-        words = " ".join(screen.lower().split())
         assert "edit the runbook" not in words, screen
         if self.fault.lost and "if a host is lost, roll back" in words and not self.typed[1:]:
+            if option := re.search(r"roll back with (--[a-z-]+)", words):
+                return f"{offers[-1].replace('resume', 'rollback', 1)} {option[1]}"
             return next(c for c in offers if c.startswith("reprise rollback"))
         is_fixed = not self.fault.lost and "resume when that is fixed" in words
         if "start a new run" in words and (not is_fixed or "is the leader now" in words):

@@ -1,12 +1,14 @@
 """The failure matrix. A cell's id is PROCEDURE:STEP:FAULT."""
 
 import os
+import re
 
 import pytest
 from cells import CELLS, RECORDED, STEPS, derived_steps
 from failures import Cell
 from faults import FAULTS, Fault, LeaderLost
 from saved_labs import prepared
+from writer import Writer
 
 pytestmark = pytest.mark.soak
 
@@ -55,6 +57,27 @@ def test_adding_a_member_that_is_lost_fails(cluster):
     with running(cell):
         assert cell.run() == ("serving", "failed")
     assert "pg4 was not added" in " ".join(cell.operator.screens[-1].split())
+
+
+def test_replicas_that_read_the_archive_go_back_after_a_restore(cluster):
+    """The lost primary has archived a newer timeline, which their former data can't follow."""
+    cell = Cell(cluster, "restore", "rejoined/clone", LeaderLost)
+    with running(cell), Writer(cluster) as writer:
+        fetch = "pgbackrest --stanza=main archive-get %f %p"
+        cluster.configure(postgresql={"recovery_conf": {"restore_command": fetch}})
+        cell.start(cell.procedure.inputs(writer))
+        cell.operator.carry_on()
+        began = cell.began("start")
+        former = {number for number, moment in writer.acknowledged.items() if moment < began}
+        advice = " ".join(cell.operator.screens[1].split())
+        timeline = re.search(r"target=latest --input timeline=(\d+)", advice)[1]
+        cluster.hosts = ["pg2", "pg3"]
+        cluster.list_in_inventory(*cluster.hosts)
+        print(cluster.start("restore", target="latest", timeline=timeline))
+        assert all(cell.procedure.has_mistake())
+        writer.wait()
+        assert former <= writer.stored(cluster.leader())
+        cluster.assert_serves(cluster.leader())
 
 
 @pytest.mark.matrix

@@ -56,7 +56,7 @@ def way_without(primary: str, c: Cluster, run: str) -> list[str]:
     else:
         text = (
             "If a replica has kept its former data, go back to that, and lose what only"
-            f" {primary} has acknowledged:"
+            f" {primary} has acknowledged. Then check the archive, and take a full backup:"
         )
         command = f"rollback {run} --without {primary} --past-point-of-no-return"
     return ["", *wrapped(lead + text), "  reprise " + command]

@@ -165,7 +165,16 @@ class Outage(Replacement):
             self._require_no_rival()
         self._put_in_place()
         self._start(self.data.final)
+        if os.path.exists(f"{self.data.final}/standby.signal"):
+            self._promote()
         require(wait_for(self._leads, self.plan.patience), "it does not lead: see Patroni's log")
+
+    def _promote(self) -> None:
+        """A Patroni that has failed to start the former data may start the new data as a replica,
+        even while it is paused. Only the promotion waits for the pause to end."""
+        require(wait_for(self._runs, self.plan.patience), "it is not ready: see Patroni's log")
+        if self._require_no_rival() and self.member.execute("SELECT pg_is_in_recovery()") == "t":
+            self.member.execute("SELECT pg_promote(false)")
 
     def _serve(self) -> None:
         """Starts the primary again if a reboot has left it stopped."""

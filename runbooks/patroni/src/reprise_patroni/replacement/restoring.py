@@ -12,7 +12,7 @@ from datetime import datetime, timezone
 from reprise_patroni.access import temporary
 from reprise_patroni.documents import Json
 from reprise_patroni.postgres import backrest, places, swap
-from reprise_patroni.postgres.server import control_data, private_server
+from reprise_patroni.postgres.server import control_data, has_server, private_server
 from reprise_patroni.postgres.wal import lsn
 from reprise_patroni.refusal import Refusal, RefusedInput, require
 from reprise_patroni.replacement import question
@@ -263,6 +263,31 @@ class Restore(Rejoining):
     def admit(self) -> None:
         """Undoes `exclude`."""
         temporary.restore(self.member, "check_timeline")
+
+    def revive(self) -> None:
+        if not self.is_primary and self._is_to_run() and self._is_cut_off():
+            raise Refusal(
+                "its former data is back, but can't start: restore_command would lead it to the"
+                " restored timeline. Skip this rollback, then run patroni/restore on the hosts that"
+                " are left. To get the former data, give it"
+                f" --input target=latest --input timeline={self.plan.leader_timeline}"
+            )
+        super().revive()
+
+    def _is_cut_off(self) -> bool:
+        """Patroni makes a replica follow the newest timeline that its restore_command finds."""
+        plan = self.plan
+        if not plan.leader or has_server(self.data.present):
+            return False
+        with contextlib.suppress(Refusal):
+            folder = plan.config_dir or self.data.present
+            if run(f"{plan.old_bin}/postgres", "-C", "restore_command", "-D", folder).strip():
+                return any(
+                    timeline > plan.leader_timeline and history["restored"]
+                    for database in backrest.current_databases(backrest.info(plan.backrest))
+                    for timeline, history in backrest.histories(plan.backrest, database).items()
+                )
+        return False
 
     def name(self) -> str:
         return str(self.plan.name)
