@@ -4,6 +4,7 @@ As a program (writer.py HOST,... TABLE), it needs psycopg2 and the lab's network
 """
 
 import itertools
+import os
 import subprocess
 import sys
 import threading
@@ -76,7 +77,8 @@ def main(hosts, table):
                 connection = psycopg2.connect(f"host={hosts} {OPTIONS} {LOGIN}")
                 connection.autocommit = True
             connection.cursor().execute(f"INSERT INTO {table} VALUES (%s)", [number])
-            print(number, time.time(), flush=True)
+            # In one piece, since the client ends by a kill.
+            os.write(1, f"{number} {time.time()}\n".encode())
         except psycopg2.Error:
             connection = None
         time.sleep(INTERVAL)
