@@ -59,6 +59,8 @@ class Operator:
 
     def next_command(self):
         screen = self.screens[-1]
+        if doubt := re.search(r"\): fails\n +decide +(reprise .*?) +start it again", screen):
+            return doubt[1]
         offers = re.findall(r"(?m)(?:^|:) +((?:reprise|patronictl) .*)$", screen)
         offers = [command for command in offers if "--adopt" not in command]
         assert all("--state" in c for c in offers if c.startswith("reprise resume")), screen

@@ -125,6 +125,15 @@ class Replacing(OnReplica):
         self.set_program("psql", "echo '8|1|0/0|'")
         self.refuses("pg3 is the leader now, with other data", self.clone)
 
+    def test_a_leader_that_crashes_is_not_said_to_have_other_data(self) -> None:
+        self.ORIGIN = "pg1\n7\n2\n1\t0/3000000\tbefore 2026-03-01"
+        script = "case $* in *IDENTIFY*) echo '7|2|0/0|' ;; *) echo refused >&2; exit 2 ;; esac"
+        self.set_program("psql", script)
+        self.refuses("the leader can't be cloned: refused", self.clone)
+
+    def test_only_the_new_data_is_promoted(self) -> None:
+        self.refuses("no longer has this run's data", self.run_of._promote)
+
     def test_a_timeline_of_the_same_number_is_not_the_same(self) -> None:
         self.ORIGIN = "pg1\n7\n2\n1\t0/3000000\tbefore 2026-03-01"
         script = (

@@ -156,7 +156,9 @@ def about_failover(c: Cluster, words: Words) -> str:
             words["loses" if is_live else "loses-more"].format(size(failover.loss, words))
         )
     elif failover.best:
-        key = "loses-unknown" if failover.loss is None else "caught-up" if is_live else "loses-last"
+        # Only the DCS tells whether replication is synchronous.
+        is_unknown = failover.loss is None or (is_live and not c.dcs_readers)
+        key = "loses-unknown" if is_unknown else "caught-up" if is_live else "loses-last"
         sentences.append(words[key])
     return " ".join(sentences)
 

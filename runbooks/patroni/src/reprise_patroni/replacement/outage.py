@@ -172,6 +172,10 @@ class Outage(Replacement):
     def _promote(self) -> None:
         """A Patroni that has failed to start the former data may start the new data as a replica,
         even while it is paused. Only the promotion waits for the pause to end."""
+        require(
+            os.path.exists(f"{self.data.final}/{swap.NEW_DATA}{self.plan.run}"),
+            "it no longer has this run's data, so it is not promoted",
+        )
         require(wait_for(self._runs, self.plan.patience), "it is not ready: see Patroni's log")
         if self._require_no_rival() and self.member.execute("SELECT pg_is_in_recovery()") == "t":
             self.member.execute("SELECT pg_promote(false)")

@@ -15,7 +15,7 @@ from reprise_patroni.postgres.server import private_server, require_no_server
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement.base import Look
 from reprise_patroni.replacement.outage import Outage
-from reprise_patroni.system import attempt, insist, run, wait_for
+from reprise_patroni.system import attempt, insist, run, tail, wait_for
 
 # After that long without a primary, the operator should hear of it.
 ABSENCE_SECONDS = 60
@@ -37,7 +37,10 @@ class Origin(NamedTuple):
 
     def leads_at(self, login: dict[str, str]) -> bool:
         def ask(command: str) -> str:
-            return attempt("psql", "-XAtw", "-dreplication=true", "-c", command, env=login).stdout
+            done = attempt("psql", "-XAtw", "-dreplication=true", "-c", command, env=login)
+            # Status 2 is a failed connection. A server that lacks the timeline causes 1.
+            require(done.returncode != 2, f"the leader can't be cloned: {tail(done.stderr)}")
+            return done.stdout
 
         if ask("IDENTIFY_SYSTEM").partition("|")[0] != self.system:
             return False
@@ -63,19 +66,21 @@ class Rejoining(Outage):
 
     def _source(self, origin: Origin) -> Source:
         seconds = min(ABSENCE_SECONDS, self.plan.patience)
-        leader, source = insist(lambda: self._find_leader(origin), seconds)
+        leader, source, is_new = insist(lambda: self._find_leader(origin), seconds)
         require(
-            origin.leads_at(source.login),
+            is_new,
             f"{leader} is the leader now, with other data than this run has started, so nothing is"
             " moved. It may have writes that no other member has: decide which data to keep",
         )
         return source
 
-    def _find_leader(self, origin: Origin) -> tuple[str, Source]:
+    def _find_leader(self, origin: Origin) -> tuple[str, Source, bool]:
+        """Also whether it has the new data."""
         look = self._look()
         self._wake(origin, look)
         require(look.leader, f"the cluster has no leader: {origin.name} is down")
-        return look.leader, Source(look.source, self.member.replication_login(look.source))
+        login = self.member.replication_login(look.source)
+        return look.leader, Source(look.source, login), origin.leads_at(login)
 
     def _wake(self, origin: Origin, look: Look) -> None:
         """A paused Patroni does not start PostgreSQL after a reboot."""

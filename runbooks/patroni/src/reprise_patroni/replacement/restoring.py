@@ -269,8 +269,8 @@ class Restore(Rejoining):
             raise Refusal(
                 "its former data is back, but can't start: restore_command would lead it to the"
                 " restored timeline. Skip this rollback, then run patroni/restore on the hosts that"
-                " are left. To get the former data, give it"
-                f" --input target=latest --input timeline={self.plan.leader_timeline}"
+                " are left. To get the former data, as far as it is archived,"
+                f" give it --input target=latest --input timeline={self.plan.leader_timeline}"
             )
         super().revive()
 
@@ -285,6 +285,7 @@ class Restore(Rejoining):
                 return any(
                     timeline > plan.leader_timeline and history["restored"]
                     for database in backrest.current_databases(backrest.info(plan.backrest))
+                    if str(database["system-id"]) == plan.system
                     for timeline, history in backrest.histories(plan.backrest, database).items()
                 )
         return False
