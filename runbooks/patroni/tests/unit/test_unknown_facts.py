@@ -9,7 +9,7 @@ from keybuzz.verdict import render
 from reprise_patroni.diagnosis.causes import FAULTS, diagnose
 from reprise_patroni.diagnosis.condition import condition
 from reprise_patroni.diagnosis.outlook import failover_of, writers
-from reprise_patroni.diagnosis.overview import ENGLISH, about_writes, rows_of
+from reprise_patroni.diagnosis.overview import ENGLISH, about_failover, about_writes, rows_of
 from reprise_patroni.diagnosis.ranking import Ranking
 from reprise_patroni.diagnosis.repairs import choose_repairs
 from reprise_patroni.diagnosis.report import outputs_of
@@ -60,3 +60,13 @@ def test_facts_are_removed_at_random(name):
         assert claims(c) - true == set(), (affected, lost)
         assert outputs_of(c)["causes"] != "healthy" or fewer == hosts, (affected, lost)
         assert condition(c, "ab12") and ("est sain" not in render(c, "") or fewer == hosts)
+
+
+def test_without_the_dcs_replication_is_not_called_asynchronous():
+    hosts = facts_in(FACTS / "healthy.tsv")
+    assert "asynchronous" in about_failover(cluster_of(hosts), ENGLISH)
+    blind = {
+        host: {**values, "dcs_read": False, "dcs_error": "refused"}
+        for host, values in hosts.items()
+    }
+    assert "What it would lose is unknown." in about_failover(cluster_of(blind), ENGLISH)
