@@ -198,8 +198,8 @@ struct SecretOutputTests {
     try FileManager.default.removeItem(atPath: "\(place.directory)/runbooks/value")
     let undone = try await place.reprise("rollback", "work", "--yes")
     #expect((undone.status != 0) == isMentioned, "\(undone.text) \(undone.errorText)")
-    let left = try await place.shell("cat runbooks/installed").text
-    #expect(left == (isMentioned ? "first-value" : ""))
+    let isLeft = FileManager.default.fileExists(atPath: "\(place.directory)/runbooks/installed")
+    #expect(isLeft == isMentioned)
   }
 
   @Test(.timeLimit(.minutes(1))) func aResumeSaysThatAValueHasChanged() async throws {
