@@ -52,8 +52,17 @@ def test_a_removal_without_a_node_stops_for_a_lost_replica(cluster):
         assert cell.run() == ("serving", "succeeded")
 
 
-def test_adding_a_member_that_is_lost_fails(cluster):
-    cell = Cell(cluster, "add-member", "follow", NewcomerLost)
+def test_a_removal_does_not_begin_after_the_loss_of_a_replica(cluster):
+    cell = Cell(cluster, "remove-member", "working/probe", FAULTS["replica-lost"])
+    with cluster.running({"LAB_MEMBERS": "4"}):
+        assert cell.run() == ("serving", "failed")
+        assert cluster.status("pg4")["state"] == "running"
+    assert "pg3 was lost" in cell.operator.screens[-1]
+
+
+@pytest.mark.parametrize("step", ["follow", "ending/judged/reexamine"])
+def test_adding_a_member_that_is_lost_fails(cluster, step):
+    cell = Cell(cluster, "add-member", step, NewcomerLost)
     with running(cell):
         assert cell.run() == ("serving", "failed")
     assert "pg4 was not added" in " ".join(cell.operator.screens[-1].split())

@@ -38,7 +38,7 @@ class Program(NamedTuple):
 
 
 ROLLING = (
-    (CLUSTER, "settled may_change"),
+    (CLUSTER, "settled not_promoted may_change"),
     ("postgresql.bin_dir, and Patroni's PATH", "server_program"),
 )
 PAUSING = (

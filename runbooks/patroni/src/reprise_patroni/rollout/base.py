@@ -18,7 +18,7 @@ from urllib.parse import urlsplit
 from reprise_patroni.access.member import Member
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.refusal import Refusal
-from reprise_patroni.rollout.topology import Topology
+from reprise_patroni.rollout.topology import Leaderless, Topology
 
 UNREADABLE = (OSError, ValueError, http.client.HTTPException, subprocess.SubprocessError)
 INTERRUPTED = """
@@ -81,9 +81,17 @@ class Rollout:
                     notes.append(f"Patroni does not move the logical slots {', '.join(lost)}.")
         return " ".join(filter(None, notes))
 
+    def not_promoted(self, strategy: str) -> None:
+        """The part of `may_change` that no resume gets past."""
+        with contextlib.suppress(Leaderless, *UNREADABLE):
+            self._require_planned_role(self._read(), strategy)
+
     def may_change(self, strategy: str) -> None:
         cluster = self._read()
         cluster.require_unpaused()
+        self._require_planned_role(cluster, strategy)
+
+    def _require_planned_role(self, cluster: Topology, strategy: str) -> None:
         if cluster.leader.name == self._name() and not self._is_in_place(strategy):
             raise Refusal(f"{cluster.leader.name} is the leader now")
 
