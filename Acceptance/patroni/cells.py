@@ -13,7 +13,8 @@ from lab_cluster import actions
 RECORDED = Path(__file__).parent / "steps"
 # Like a read-only step, these leave the cluster as the next step finds it. Patterns of PROCEDURE:STEP.
 INERT = """*/checkpoint upgrade:estimate upgrade:indexes upgrade:analyze *:rejoined/resume
-    add-member:vote remove-member:announce remove-member:retention configure:*/limits""".split()
+    add-member:vote remove-member:announce remove-member:retention configure:*/limits
+    configure:*/watch""".split()
 # These also get a cell for the moment at which they first print: a replica has the new data and does
 # not stream yet, or the pools are paused.
 MIDWAY = (

@@ -7,6 +7,7 @@ from pools import VARIANT, Bench, assert_released, assert_running
 from procedure import Base
 
 RULE = "host all guest all reject"
+FIRST_METHOD = "SELECT auth_method FROM pg_hba_file_rules LIMIT 1"
 PREFIX = "%m 'it' \\ [%p] "
 
 
@@ -31,7 +32,7 @@ class Procedure(Base):
         assert self.each("SHOW max_connections") == {"120"}
         assert self.each("SHOW work_mem") == {"8MB"}
         assert self.each("SELECT current_setting('log_line_prefix') || '.'") == {PREFIX + "."}
-        assert self.each("SELECT auth_method FROM pg_hba_file_rules LIMIT 1") == {"reject"}
+        assert self.each(FIRST_METHOD) == {"reject"}
         assert_released(self.cluster)
 
     def verify_despite(self, lost):
@@ -39,11 +40,13 @@ class Procedure(Base):
             eventually(
                 lambda host=host: self.cluster.sql(host, "SHOW max_connections") == "120", 60
             )
+            assert self.cluster.sql(host, FIRST_METHOD) == "reject"
 
     def verify_undone(self, lost):
         query = "SELECT current_setting('max_connections'), current_setting('work_mem')"
         for host in set(self.cluster.hosts) - {lost}:
             assert eventually(lambda host=host: self.cluster.sql(host, query), 60) == "100|4MB"
+            assert self.cluster.sql(host, FIRST_METHOD) != "reject"
         assert "work_mem" not in self.cluster.on("pg2", "etcdctl", "get", "/service/main/config")
 
     def check_ending(self, lost):

@@ -136,6 +136,7 @@ PROGRAMS = {
         (
             *ROLLING,
             (CLUSTER, "covers_cluster"),
+            (CONSOLE, "watch_pools"),
             (f"the inputs, GET /cluster and {CONFIG}", "plan"),
             ("postgres -C with the new values, pg_hba_file_rules and pg_stat_activity", "inspect"),
             (EARLIER, "work difference"),

@@ -3,11 +3,13 @@
 import json
 import random
 import unittest
+from unittest import mock
 
 import test_topology
 
 from reprise_patroni.configuration import hba
 from reprise_patroni.configuration.change import Change, edited, requested
+from reprise_patroni.configuration.command import Configuring
 from reprise_patroni.configuration.parameters import with_values
 from reprise_patroni.configuration.review import Reviewing
 from reprise_patroni.configuration.usage import require_standbys
@@ -46,6 +48,26 @@ class Inputs(unittest.TestCase):
         self.assertEqual(edited(new, new[0], "", ""), new)
         self.assertEqual(edited(RULES, "", "local  all all\tpeer", ""), RULES[1:])
 
+    def test_a_rule_that_exists_without_effect_is_refused(self):
+        for earlier, rule in (
+            (RULES[1], "host all guest all reject"),
+            ("hostssl shop all all md5", "host all guest all reject"),
+            ("host a,b all 192.0.2.0 255.255.255.0 reject", "hostssl a app 192.0.2.7/32 md5"),
+            ("local all all trust map=m", "local all app peer map=m"),
+        ):
+            with self.subTest(earlier):
+                self.assertRaisesRegex(Refusal, "remove_hba", edited, [earlier, rule], rule, "", "")
+                self.assertEqual(edited([earlier, rule], rule, rule, ""), [rule, earlier])
+
+    def test_a_rule_that_exists_and_has_an_effect_stays(self):
+        for rules in (
+            ["host all guest all reject", RULES[1]],
+            [RULES[0], "host all guest all reject"],
+            [RULES[1], "host replication all all md5"],
+            ["host all all ::/0 md5", "host all all 192.0.2.0/24 reject"],
+        ):
+            self.assertEqual(edited(rules, rules[1], "", ""), rules)
+
     def test_bad_rules_are_refused_with_their_cause(self):
         for texts, cause in (
             (("", "local all all trust", ""), "no such rule"),
@@ -70,6 +92,15 @@ class Citus(test_topology.Case):
             review.plan("shared_preload_libraries=auto_explain", "", "", "", "")
         planned = review.plan("work_mem=8MB", "", "", "", "")
         self.assertEqual(Change.load(planned).values, {"work_mem": "8MB"})
+
+
+class Rollbacks(test_topology.Case):
+    def test_no_member_restarts_for_a_colleagues_value(self):
+        change = Change.of(dynamic(), {"max_connections": "120", "shared_buffers": "1GB"}, [], [])
+        answers = {"/config": dynamic({"max_connections": 150}), "/patroni": {"state": "running"}}
+        member = self.on("pg2", Configuring, self.survey())
+        member._get, member._parameters = answers.get, lambda: mock.Mock(needing_restart=list)
+        self.assertEqual(member._waiting(change.dump(), "back"), ["shared_buffers"])
 
 
 class Changes(unittest.TestCase):

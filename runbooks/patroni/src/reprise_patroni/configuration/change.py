@@ -14,6 +14,7 @@ from dataclasses import asdict, dataclass
 from typing import Any, Optional
 
 from reprise_patroni.configuration.secrecy import secret_lines
+from reprise_patroni.configuration.shadowing import shadows
 from reprise_patroni.configuration.undoing import RuleEdit
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.refusal import Refusal, require
@@ -65,6 +66,18 @@ def normal(lines: list[str]) -> list[str]:
     return ["".join(rules_in([line])) for line in lines]
 
 
+def require_effect(added: list[str], rules: list[str]) -> None:
+    """A rule that exists keeps its place: moving it unasked could lift a ban."""
+    for position, rule in enumerate(added):
+        for earlier in rules[: rules.index(rule)]:
+            require(
+                earlier in added[:position]
+                or not shadows(WORD.findall(earlier), WORD.findall(rule)),
+                f"the rule `{rule}` exists, but an earlier one decides its logins: to move it to the"
+                " top, name it in remove_hba too",
+            )
+
+
 def edited(lines: list[str], add: str, remove: str, replace: str) -> list[str]:
     """The first rule that matches a login decides, so new rules come first."""
     added, removed, whole = (rules_in(RULE.findall(text)) for text in (add, remove, replace))
@@ -79,6 +92,7 @@ def edited(lines: list[str], add: str, remove: str, replace: str) -> list[str]:
     kept = [line for line in lines if not set(rules_in([line])).intersection(removed)]
     result = [rule for rule in dict.fromkeys(added) if rule not in rules_in(kept)] + kept
     require(rules_in(result), "no pg_hba rule would be left")
+    require_effect(added, rules_in(result))
     return result
 
 

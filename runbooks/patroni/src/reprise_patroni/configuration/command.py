@@ -178,6 +178,7 @@ class Configuring(Reviewing, Switching):
         self, planned: str, max_lag: str, patience: str, run: str, direction: str
     ) -> None:
         seconds = float(patience)
+        # After a reboot, the watcher of the step before is gone.
         self.watch_pools(run, patience)
         if retry(lambda: self._read().leader.name, seconds) != self._name():
             return
@@ -202,7 +203,7 @@ class Configuring(Reviewing, Switching):
 
     def _waiting(self, planned: str, direction: str) -> list[str]:
         """The parameters for which this member must restart. A rollback spares a server that has
-        run since before the change, whatever was pending then."""
+        run since before the change, whatever was pending then, and rolls out nobody else's value."""
         if direction == "forward":
             self.wanted(planned)
         status = self._get("/patroni")
@@ -210,7 +211,11 @@ class Configuring(Reviewing, Switching):
         is_untouched = status.get("postmaster_start_time") == self.surveyed[self._name()]["started"]
         if direction == "back" and is_untouched:
             return []
-        return self._parameters().needing_restart(self._values(planned))
+        values = self._values(planned)
+        if direction == "back":
+            for name in self._patch(Change.load(planned))[1]:
+                values.pop(name.lower(), None)
+        return self._parameters().needing_restart(values)
 
     def restored(self, planned: str) -> None:
         self.reloaded(planned)
