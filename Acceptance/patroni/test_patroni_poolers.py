@@ -2,7 +2,7 @@
 
 import pytest
 from lab_cluster import LAB, eventually, run
-from pools import Bench, assert_released, psql
+from pools import Bench, assert_released, console, psql
 from procedures.switchover_pooled import Procedure
 
 pytestmark = pytest.mark.soak
@@ -107,3 +107,15 @@ def test_one_beside_each_member_in_session_mode(cluster):
         assert "its clients must reconnect" in str(cluster.events("switchover"))
         assert query("pg2", "SELECT pg_is_in_recovery()") == "f"
         assert_released(cluster, cluster.hosts)
+
+
+def test_the_one_beside_the_candidate_must_serve(cluster):
+    with cluster.running(VARIANT):
+        start(cluster, cluster.hosts, "host=127.0.0.1 port=5432")
+        # Its console still admits the superuser.
+        known = '"postgres" "lab-superuser-password"\n'
+        cluster.on("pg2", "tee", "-a", "/etc/pgbouncer/lookup.txt", input=known)
+        cluster.on("pg2", "sed", "-i", "s/^\\* =/postgres = dbname=typo/", "/run/pool-0/ini")
+        console("pg2", "RELOAD")
+        reason = "pg2 is not a server of any working PgBouncer"
+        cluster.refuses(reason, "switchover", pgbouncers="pg1,pg2,pg3", candidate="pg2")

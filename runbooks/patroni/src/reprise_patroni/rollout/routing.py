@@ -33,19 +33,21 @@ class Routing(Rollout):
     @cached_property
     def _beside(self) -> list[str]:
         """A pause would only hold their clients on a member that no longer leads."""
-        return sorted(
-            {one for f in self.surveyed.values() for one in lookup(f, "pools.beside") or []}
-        )
+        return self._seen("pools.beside")
+
+    def _seen(self, key: str) -> list[str]:
+        return sorted({one for facts in self.surveyed.values() for one in lookup(facts, key) or []})
 
     @cached_property
     def _consoles(self) -> dict[Pooler, Console]:
         return {pooler: Console(pooler, self.member) for pooler in self._poolers}
 
     def _read(self) -> Topology:
-        """If the leader's clients use the PgBouncer beside it, its successor needs one too."""
+        """If the leader's clients use the PgBouncer beside it, its successor needs one too; and
+        one that answers queries, if the leader's does."""
         cluster = super()._read()
-        if self._beside:
-            hosts = aliases(*map(host_of, self._beside))
+        for listed in filter(None, [self._beside, self._seen("pools.serving")]):
+            hosts = aliases(*map(host_of, listed))
             bare = [
                 one["name"]
                 for one in cluster.listing["members"]
@@ -54,7 +56,7 @@ class Routing(Rollout):
             if not any(self.surveyed.get(name, {}).get("leads") for name in bare):
                 # Clients reached the first leader, even if it is outside the run.
                 first = {facts["cluster"][1] for facts in self.surveyed.values()}
-                cluster.unrouted.update(dict.fromkeys(set(bare) - first, "any of the pgbouncers"))
+                cluster.unrouted.update(dict.fromkeys(set(bare) - first, "any working PgBouncer"))
         return cluster
 
     def _survey_routes(self, pooler: Pooler) -> tuple[set[Route], set[Route]]:

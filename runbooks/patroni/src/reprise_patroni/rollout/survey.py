@@ -5,12 +5,13 @@ from __future__ import annotations
 import contextlib
 import json
 
-from reprise_patroni.access.pgbouncer import poolers
+from reprise_patroni.access.pgbouncer import Pooler, poolers
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.balancers import unrouted
 from reprise_patroni.rollout.base import Rollout
 from reprise_patroni.rollout.topology import PRIMARY_FIRST
+from reprise_patroni.service import probes
 
 # Patroni passes these on the command line, so what it has written to its own file is what it will pass next.
 PENDING = f"""
@@ -52,23 +53,30 @@ class Survey(Rollout):
         if missing := unrouted(cluster.listing["members"], me.name, haproxy, pages):
             facts["unrouted"] = missing
         if pgbouncers.strip(", \t\n"):
+            beside = self._beside(pgbouncers, address)
             facts["pools"] = {
                 "listed": pgbouncers,
                 "address": address,
                 "max_pause": float(max_pause),
-                "beside": self._beside(pgbouncers, address),
+                "beside": list(map(str, beside)),
+                "serving": [str(one) for one in beside if self._serves(one)],
             }
         return ("leader " if me.leads else "replica ") + json.dumps(facts)
 
-    def _beside(self, pgbouncers: str, address: str) -> list[str]:
+    def _beside(self, pgbouncers: str, address: str) -> list[Pooler]:
         """A later step reports a bad entry."""
         with contextlib.suppress(Refusal):
             return [
-                str(one)
-                for one in poolers(pgbouncers, address)
-                if one.is_beside_member(self.member)
+                one for one in poolers(pgbouncers, address) if one.is_beside_member(self.member)
             ]
         return []
+
+    def _serves(self, pooler: Pooler) -> bool:
+        for database in probes.databases_of(self.member, pooler):
+            with contextlib.suppress(Refusal):
+                probes.query_through(self.member, pooler, database, needs_primary=False)
+                return True
+        return False
 
     def _pending(self) -> Json:
         return section(json.loads(self._output("psql", "-XAtwc", PENDING) or "{}"))
