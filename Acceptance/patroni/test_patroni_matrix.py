@@ -5,14 +5,14 @@ import re
 
 import pytest
 from cells import CELLS, RECORDED, STEPS, derived_steps
-from failures import Cell
+from failures import UNREPLICATED, Cell
 from faults import FAULTS, Fault, LeaderLost
 from saved_labs import prepared
 from writer import Writer
 
 pytestmark = pytest.mark.soak
 
-# In other cells the cluster may stay paused or down, if the screen says so.
+# In the other cells of restore and upgrade, the cluster may stay paused or down, if the screen says so.
 MUST_SERVE = {"restore:rejoined/clone:reboot"}
 assert MUST_SERVE <= set(CELLS)
 
@@ -60,6 +60,14 @@ def test_a_removal_does_not_begin_after_the_loss_of_a_replica(cluster):
     assert "pg3 was lost" in cell.operator.screens[-1]
 
 
+def test_a_member_that_is_lost_before_it_is_stopped_must_stay_off(cluster):
+    cell = Cell(cluster, "remove-member", "working/probe", NewcomerLost)
+    with cluster.running({"LAB_MEMBERS": "4"}):
+        cell.start({"member": "pg4"})
+        cell.operator.carry_on()
+    assert "Keep its host off" in cell.operator.screens[-1]
+
+
 @pytest.mark.parametrize("step", ["follow", "ending/judged/reexamine"])
 def test_adding_a_member_that_is_lost_fails(cluster, step):
     cell = Cell(cluster, "add-member", step, NewcomerLost)
@@ -96,4 +104,4 @@ def test_cell(cluster, cell_id):
     cell = Cell(cluster, name, step, FAULTS[fault])
     with running(cell):
         ending, _ = cell.run()
-    assert ending == "serving" or cell_id not in MUST_SERVE
+    assert ending == "serving" or (name in UNREPLICATED and cell_id not in MUST_SERVE)
