@@ -109,6 +109,17 @@ def test_a_leader_that_can_not_archive_hands_back(cluster):
         cluster.assert_serves("pg1")
 
 
+def test_a_restart_hands_back_if_commits_hang(cluster):
+    """As the leader, pg2 would wait for itself."""
+    with cluster.running({}):
+        cluster.edit("pg3", "$a tags: {nofailover: true}")
+        cluster.configure(postgresql={"parameters": {"synchronous_standby_names": "pg2"}})
+        eventually(lambda: cluster.sql("pg2", "SHOW synchronous_standby_names") == "pg2")
+        assert "commits worked before" in said(cluster.start("restart", status=1))
+        assert cluster.leader() == "pg1"
+        cluster.assert_serves("pg1")
+
+
 @pytest.mark.parametrize("listed", ["pg1 pg2", "pg2 pg3"])
 def test_a_leader_outside_the_inventory_is_probed_too(cluster, listed):
     with cluster.running({}):
@@ -169,9 +180,21 @@ def test_an_update_that_loses_a_library_restarts_nothing(cluster):
         started = cluster.each("postmaster_start_time")
         apt, packages = " ".join(update.APT), " ".join(procedure.packages(procedure.new))
         install = f"{apt} update; {apt} install {packages}; rm /usr/lib/postgresql/15/lib/hstore.so"
-        text = said(cluster.start("update", status=1, install=install))
-        assert "uses the library $libdir/hstore" in text
-        assert cluster.each("postmaster_start_time") == started
+        # The later runs find the library missing from the start.
+        for command, *options in ([install], ["true"], ["true", "--limit=pg2"]):
+            text = said(cluster.start("update", *options, status=1, install=command))
+            assert "uses the library $libdir/hstore" in text
+            assert cluster.each("postmaster_start_time") == started
+
+
+def test_a_member_does_not_start_without_a_tablespace(cluster):
+    with cluster.running({}):
+        for host in cluster.hosts:
+            cluster.on(host, "mount", "--mkdir", "-ttmpfs", "tmpfs", "/srv/fast")
+            cluster.on(host, "chown", "postgres", "/srv/fast")
+        cluster.sql("pg1", "CREATE TABLESPACE fast LOCATION '/srv/fast'")
+        text = cluster.start("restart", "--limit=pg2", status=1, reboot="true", patience="40s")
+        assert "/srv/fast is empty or missing" in said(text)
 
 
 def test_without_the_root_role_no_member_is_stopped(cluster):

@@ -18,3 +18,11 @@ start_patroni() {
     docker start -- "$patroni_container"
   fi
 }
+# The WAL and each tablespace may have a volume of their own.
+has_linked_directories() {
+  data=$(setting postgresql.data_dir) || return 2
+  # shellcheck disable=SC2016 # expanded by the inner shell
+  in_member sh -c 'for link in "$1/pg_wal" "$1"/pg_tblspc/*; do
+    test ! -L "$link" || test -n "$(ls "$link/")" || { echo "$(readlink "$link") is empty or missing"; exit 1; }
+  done' sh "$data" </dev/null
+}

@@ -8,10 +8,11 @@ from unittest import mock
 from reprise_patroni.access.member import Member
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout import quorum
+from reprise_patroni.rollout.pools import Overrun
 from reprise_patroni.rollout.restart import Restarting
 from reprise_patroni.rollout.survey import Survey
 from reprise_patroni.rollout.switch import Switching
-from reprise_patroni.rollout.topology import Topology
+from reprise_patroni.rollout.topology import Leaderless, Topology
 from reprise_patroni.rollout.versions import Versions
 
 MAX_LAG = 16 << 20
@@ -93,6 +94,19 @@ class Successors(Case):
         self.assertEqual([commands.resolve(n) for n in ("host-pg3", "pg3")], ["pg3", "pg3"])
 
 
+class Overruns(Case):
+    def test_a_slow_promotion_is_not_blamed_on_the_route(self):
+        leaders = ["pg1", Leaderless(""), Leaderless(""), "pg2"]
+        member = self.on("pg1", Switching, self.survey())
+        member.present_leader = mock.Mock(side_effect=leaders)
+        member._is_routed = lambda: member.present_leader.call_count == len(leaders)
+        member._hand_over, member.switch_back = mock.Mock(side_effect=Overrun("late")), mock.Mock()
+        self.enterContext(mock.patch("reprise_patroni.rollout.switch.ROUTE_SECONDS", 0))
+        with mock.patch("time.sleep"), self.refused("late"):
+            member.switch("pg1", "pg2", MAX_LAG, "60")
+        member.switch_back.assert_not_called()
+
+
 class Restarts(Case):
     def strategy(self, *names, reboot="false"):
         return self.on("pg1", Restarting, self.survey(*names)).strategy("restarted", reboot)
@@ -121,6 +135,13 @@ class Restarts(Case):
     def test_a_replica_that_was_promoted_is_not_stopped(self):
         with self.refused("is the leader now"):
             self.on("pg1", Restarting, self.survey()).may_stop("switch", "false")
+
+    def test_a_promotion_needs_a_new_run_and_an_election_does_not(self):
+        member = self.on("pg1", Restarting, self.survey())
+        with self.refused("is the leader now"):
+            member.not_promoted("switch")
+        self.entries["pg1"]["role"] = "replica"
+        member.not_promoted("switch")
 
     def test_only_replicas_that_streamed_must_stream_again(self):
         before = self.survey()

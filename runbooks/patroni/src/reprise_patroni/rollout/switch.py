@@ -96,6 +96,8 @@ class Switching(Pausing):
         try:
             self._hand_over(former, name, patience, run, is_return)
         except Overrun:
+            # No route leads to a member that is still being promoted.
+            retry(self.present_leader, seconds)
             if is_return or wait_for(self._is_routed, ROUTE_SECONDS):
                 raise
             self.switch_back(former, max_lag, patience, run)
