@@ -220,7 +220,10 @@ class Cell:
         with Writer(cluster) as writer, PrimaryWatch(cluster) as watch:
             self.start(self.procedure.inputs(writer))
             operator.carry_on()
-            assert len(operator.typed) < MOST_COMMANDS, "the screen's commands lead nowhere"
+            assert len(operator.typed) < MOST_COMMANDS, (
+                "the screen's commands lead nowhere\n"
+                + cluster.start("diagnose", *OPTIONS, status=None)
+            )
             screen = " ".join(operator.screens[-1].split())
             if leader := self.serving_leader(writer):
                 self.check_writes(writer, leader)
