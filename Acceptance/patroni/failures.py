@@ -254,6 +254,7 @@ class Cell:
         else:
             assert operator.is_removed or not self.fault.signs, "no screen has named the fault"
             assert state != "rollbackFailed", screen
+            assert not re.search(r"✗ the rollback of \S*handover/back/", screen), screen
             if state == "rolledBack" or "its changes were rolled back" in screen:
                 self.procedure.verify_undone(self.fault.lost)
         typed = "; ".join(operator.typed) or "nothing"
