@@ -53,6 +53,8 @@ class Inputs(unittest.TestCase):
             (RULES[1], "host all guest all reject"),
             ("hostssl shop all all md5", "host all guest all reject"),
             ("host a,b all 192.0.2.0 255.255.255.0 reject", "hostssl a app 192.0.2.7/32 md5"),
+            (RULES[1], "host all replication all reject"),
+            ("host a,b all all md5", "host b,c all all reject"),
             ("local all all trust map=m", "local all app peer map=m"),
         ):
             with self.subTest(earlier):
@@ -63,7 +65,8 @@ class Inputs(unittest.TestCase):
         for rules in (
             ["host all guest all reject", RULES[1]],
             [RULES[0], "host all guest all reject"],
-            [RULES[1], "host replication all all md5"],
+            [RULES[1], "host a,replication all all md5"],
+            ["host app app 192.0.2.0/24 md5", "host all all all reject"],
             ["host all all ::/0 md5", "host all all 192.0.2.0/24 reject"],
         ):
             self.assertEqual(edited(rules, rules[1], "", ""), rules)

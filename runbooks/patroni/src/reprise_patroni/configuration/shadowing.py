@@ -4,32 +4,45 @@ from __future__ import annotations
 
 import ipaddress
 
+DATABASE = 1
 
-def parts(rule: list[str]) -> tuple[list[str], list[str]]:
-    """The fields that match a login, and the method with its options."""
-    if rule[0] == "local":
-        return rule[:3], rule[3:]
+
+def parts(rule: list[str]) -> tuple[list[list[str]], list[str]]:
+    """The values of each field that matches a login, and the method with its options."""
     has_mask = len(rule) > 5 and not set(".:").isdisjoint(rule[4])
-    end = 4 + has_mask
-    return [*rule[:3], "/".join(rule[3:end])], rule[end:]
+    end = 3 if rule[0] == "local" else 4 + has_mask
+    return [field.split(",") for field in (*rule[:3], "/".join(rule[3:end]))], rule[end:]
 
 
-def includes(wide: str, narrow: str) -> bool:
+def includes(field: int, wide: str, narrow: str) -> bool:
     if wide == "all":
-        return narrow != "replication"
-    if wide == "host":
+        return (field, narrow) != (DATABASE, "replication")
+    if (field, wide) == (0, "host"):
         return narrow.startswith("host")
     try:
         outer, inner = (ipaddress.ip_network(one, strict=False) for one in (wide, narrow))
     except ValueError:
-        return set(wide.split(",")) >= set(narrow.split(","))
+        return wide == narrow
     return inner[0] in outer and inner[-1] in outer
 
 
-def shadows(earlier: list[str], later: list[str]) -> bool:
-    """All its logins; or any, if it is there to reject them."""
-    (first, decided), (second, wanted) = parts(earlier), parts(later)
-    return decided != wanted and all(
-        includes(one, other) or (wanted == ["reject"] and includes(other, one))
-        for one, other in zip(first, second)
+def covers(wide: list[list[str]], narrow: list[list[str]]) -> bool:
+    return all(
+        any(includes(field, one, other) for one in ones)
+        for field, (ones, others) in enumerate(zip(wide, narrow))
+        for other in others
     )
+
+
+def overlap(first: list[list[str]], second: list[list[str]]) -> bool:
+    return all(
+        any(includes(field, a, b) or includes(field, b, a) for a in ones for b in others)
+        for field, (ones, others) in enumerate(zip(first, second))
+    )
+
+
+def shadows(earlier: list[str], later: list[str]) -> bool:
+    """All its logins; or some that it is to reject. A narrower rule above a ban is an exception."""
+    (first, decided), (second, wanted) = parts(earlier), parts(later)
+    undercuts = wanted == ["reject"] and overlap(first, second) and not covers(second, first)
+    return decided != wanted and (undercuts or covers(first, second))
