@@ -187,6 +187,10 @@ class Leaving(WithoutNames):
         removing.require_spare(cluster(nosync, {}), "b")
         with self.assertRaisesRegex(Refusal, "last synchronous"):
             removing.require_spare(cluster(nosync, mode, "sync"), "b")
+        reconnecting = cluster({}, mode, "sync")
+        reconnecting.streams = lambda _: False
+        with self.assertRaisesRegex(Refusal, "wait until c streams"):
+            removing.require_spare(reconnecting, "b")
         with self.assertRaisesRegex(Refusal, "commits would wait"):
             removing.require_spare(cluster({}, {}, "sync"), "b")
         quorum = cluster({}, {}, "quorum", "quorum")

@@ -98,11 +98,18 @@ def require_spare(cluster: Topology, name: str, standby_names: str = "") -> None
         )
         return
     able = [one for one in cluster.replicas if one.runs and cluster.can_be_synchronous(one)]
+    heirs = [one for one in able if one.name != name]
+    if len(heirs) == len(able):
+        return
     require(
-        name not in [one.name for one in able]
-        or any(one.name != name and cluster.streams(one) for one in able),
+        heirs,
         f"{name} is the last synchronous standby: first add a member, or turn synchronous"
         " replication off",
+    )
+    names = " or ".join(one.name for one in heirs)
+    require(
+        any(map(cluster.streams, heirs)),
+        f"no synchronous standby would be left: wait until {names} streams",
     )
 
 

@@ -145,7 +145,9 @@ class Pausing(Routing):
                     or not all(one.processes for one in self._consoles.values())
                 )
             ):
-                raise Refusal(f"{error}. Resume when that is fixed, or start a new run") from None
+                raise Refusal(
+                    f"{error}. Resume when that is fixed, or start a new run with other pgbouncers"
+                ) from None
             print(f"The pools are not paused: {error}", flush=True)
             yield
             return
