@@ -187,7 +187,7 @@ def test_an_update_that_loses_a_library_restarts_nothing(cluster):
             assert cluster.each("postmaster_start_time") == started
 
 
-def test_a_member_does_not_start_without_a_tablespace(cluster):
+def test_a_reboot_that_loses_a_tablespace_stops_the_run(cluster):
     with cluster.running({}):
         for host in cluster.hosts:
             cluster.on(host, "mount", "--mkdir", "-ttmpfs", "tmpfs", "/srv/fast")
@@ -195,6 +195,7 @@ def test_a_member_does_not_start_without_a_tablespace(cluster):
         cluster.sql("pg1", "CREATE TABLESPACE fast LOCATION '/srv/fast'")
         text = cluster.start("restart", "--limit=pg2", status=1, reboot="true", patience="40s")
         assert "/srv/fast is empty or missing" in said(text)
+        cluster.assert_serves("pg1")
 
 
 def test_without_the_root_role_no_member_is_stopped(cluster):
