@@ -35,6 +35,10 @@ def shown(body: Json, present: object) -> Json:
     return found
 
 
+def assignments(values: Values, otherwise: str) -> list[str]:
+    return [f"{n} {otherwise}" if v is None else f"{n} = {v!r}" for n, v in values.items()]
+
+
 class Configuring(Reviewing, Switching):
     def unchanged(self, planned: str) -> None:
         self._read().require_unpaused()
@@ -62,8 +66,15 @@ class Configuring(Reviewing, Switching):
         return "; ".join(foreign + [f"the DCS still has the new {name}" for name in late])
 
     def wanted(self, planned: str) -> None:
-        if names := Change.load(planned).overwritten(self._get("/config")):
-            raise Hopeless(f"somebody has changed {', '.join(names)} during the run", "GET /config")
+        dynamic = self._get("/config")
+        if names := Change.load(planned).overwritten(dynamic):
+            found = {n: parameters_of(dynamic).get(n.lower()) for n in names if n != "pg_hba"}
+            rules = ["pg_hba has other rules"] * ("pg_hba" in names)
+            raise Hopeless(
+                f"somebody has changed {', '.join(names)} during the run",
+                "GET /config",
+                "; ".join(assignments(found, "is not set") + rules),
+            )
 
     def disown(self, planned: str) -> None:
         """Once every member has its old rules back, Patroni need not manage them any longer."""
@@ -131,7 +142,7 @@ class Configuring(Reviewing, Switching):
         server, values = self._parameters(), self._values(planned)
         waiting = server.needing_restart(values)
         stale = [name for name in server.stale(values) if name not in waiting]
-        require(not stale, f"PostgreSQL has not taken {', '.join(stale)}: see its log")
+        self._require_none(stale, "PostgreSQL has not taken {}: see its log")
         if Change.load(planned).edits and (rules := hba_of(self._get("/config"))):
             require(rules_in(rules) == self._hba_lines(), f"{self._hba_file()} has other rules")
 
@@ -140,7 +151,18 @@ class Configuring(Reviewing, Switching):
         self.wanted(planned)
         self.reloaded(planned)
         waiting = self._parameters().needing_restart(change.values)
-        require(not waiting, f"PostgreSQL still runs with the old {', '.join(waiting)}")
+        self._require_none(waiting, "PostgreSQL still runs with the old {}")
+
+    def _require_none(self, names: list[str], reason: str) -> None:
+        """The refusal quotes what the server has for these parameters."""
+        if names:
+            server = self._parameters()
+            found = self._shown(server, [name for name in names if name in server.settings])
+            raise Refusal(
+                reason.format(", ".join(names)),
+                "; ".join(f"SHOW {name}" for name in names),
+                "; ".join(assignments({name: found.get(name) for name in names}, "is not shown")),
+            )
 
     def restart_replica(self, planned: str, patience: str, stage: str, direction: str) -> None:
         """At the stage `early`, a limit that the leader has yet to lower is no reason to restart."""
@@ -220,7 +242,7 @@ class Configuring(Reviewing, Switching):
     def restored(self, planned: str) -> None:
         self.reloaded(planned)
         waiting = self._waiting(planned, "back")
-        require(not waiting, f"PostgreSQL still runs with the new {', '.join(waiting)}")
+        self._require_none(waiting, "PostgreSQL still runs with the new {}")
 
     def tidy(self, run: str) -> None:
         """Ends what an interrupted change of leader has left."""
