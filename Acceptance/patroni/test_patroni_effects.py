@@ -154,6 +154,25 @@ def test_a_new_member_needs_what_the_catalogs_use(cluster):
         assert "the clone keeps failing" in text and "Permission denied" in text
 
 
+def test_a_new_member_has_no_older_extension(cluster):
+    control = "/usr/share/postgresql/15/extension/pg_stat_statements.control"
+    with cluster.running({"LAB_SPARES": "1"}):
+        cluster.list_in_inventory(*cluster.all_hosts)
+        cluster.sql("pg1", "CREATE EXTENSION pg_stat_statements")
+        cluster.on("pg4", "sed", "-i", "s/1[.]10/1.9/", control)
+        cluster.refuses("uses pg_stat_statements 1.10", "add-member", member="pg4")
+
+
+def test_a_new_member_has_the_plugin_that_a_role_preloads(cluster):
+    lib = "/usr/lib/postgresql/15/lib"
+    with cluster.running({"LAB_SPARES": "1"}):
+        cluster.list_in_inventory(*cluster.all_hosts)
+        for host in cluster.hosts:
+            cluster.on(host, "install", "-Dt", f"{lib}/plugins", f"{lib}/auto_explain.so")
+        cluster.sql("pg1", "CREATE ROLE x; ALTER ROLE x SET local_preload_libraries = auto_explain")
+        cluster.refuses("uses the library $libdir/plugins/auto_explain", "add-member", member="pg4")
+
+
 def test_a_clone_whose_source_is_lost_starts_again(cluster):
     copying = "SELECT pid FROM pg_stat_progress_basebackup WHERE backup_streamed > 0"
     with cluster.running({"LAB_SPARES": "1"}):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import re
 import tempfile
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from reprise_patroni.access.member import Member
@@ -18,9 +18,13 @@ FUNCTIONS = """SELECT DISTINCT probin FROM pg_proc p JOIN pg_language l ON l.oid
 CONFIGURED = """
     WITH settings AS (SELECT name, setting FROM pg_settings UNION
       SELECT split_part(one, '=', 1), split_part(one, '=', 2) FROM pg_db_role_setting, unnest(setconfig) one)
-    SELECT btrim(library, ' "') FROM settings, unnest(string_to_array(setting, ',')) library
-    WHERE name ~ '^((shared|session)_preload_libraries|archive_library)$' AND btrim(library, ' "') <> ''
+    SELECT CASE WHEN name ~ '^local' AND library !~ '/' THEN '$libdir/plugins/' ELSE '' END || library
+    FROM settings, unnest(string_to_array(setting, ',')) entry, btrim(entry, ' "') library
+    WHERE name ~ '^((shared|session|local)_preload_libraries|archive_library)$' AND library <> ''
     UNION SELECT plugin FROM pg_replication_slots WHERE plugin IS NOT NULL"""
+EXTENSIONS = """SELECT name, installed_version, default_version FROM pg_available_extensions
+    WHERE installed_version IS NOT NULL"""
+AVAILABLE = "SELECT name, default_version FROM pg_available_extensions"
 PATHS = "SELECT name, setting FROM pg_settings WHERE name ~ '^(dynamic_library|extension_control)_path$' AND source <> 'default'"
 # The columns for an ICU locale differ between the versions.
 COLLATIONS = """
@@ -49,6 +53,8 @@ class Needs(NamedTuple):
     # Provider, locale and version. The version is empty if it is unknown.
     collations: list[tuple[str, str, str]]
     paths: dict[str, str]
+    # Each extension with each version that a database has. An earlier run's plan has none.
+    versions: Sequence[tuple[str, str]] = ()
 
     @classmethod
     def of(cls, member: Member) -> Needs:
@@ -60,16 +66,13 @@ class Needs(NamedTuple):
         )
         for name in member.databases().values():
             libraries.update(member.column(FUNCTIONS, name))
-            extensions.update(
-                member.column(
-                    "SELECT name FROM pg_available_extensions WHERE installed_version IS NOT NULL",
-                    name,
-                )
-            )
+            for row in member.rows(EXTENSIONS, name):
+                version = min(row["installed_version"], row["default_version"] or "", key=numbers)
+                extensions.add((row["name"], version))
             rows += member.rows(COLLATIONS, name)
         return cls(
             sorted(one for one in libraries if not load_error(member.execute, one)),
-            sorted(extensions),
+            sorted(dict(extensions)),
             sorted(
                 {
                     (r["provider"], r["locale"], r["version"] or "")
@@ -78,15 +81,14 @@ class Needs(NamedTuple):
                 }
             ),
             {row["name"]: row["setting"] for row in member.rows(PATHS)},
+            sorted(extensions),
         )
 
     def compare(self, bin_dir: str) -> dict[str, str]:
         """Refuses what is missing there. Returns, by provider, a collation with another version."""
         changes = {}
         with scratch_server(bin_dir, self.paths) as execute:
-            available = execute("SELECT name FROM pg_available_extensions", "").splitlines()
-            missing = ", ".join(sorted(set(self.extensions).difference(available)))
-            require(not missing, f"install these extensions for {bin_dir}: {missing}")
+            self._require_extensions(execute, bin_dir)
             for library in self.libraries:
                 if error := load_error(execute, library):
                     raise Refusal(
@@ -102,10 +104,29 @@ class Needs(NamedTuple):
                     )
         return changes
 
+    def _require_extensions(self, execute: Execute, bin_dir: str) -> None:
+        """A newer package serves an older catalog, but an older one may lack its functions."""
+        available = dict(line.partition("|")[::2] for line in execute(AVAILABLE, "").splitlines())
+        missing = ", ".join(sorted(set(self.extensions).difference(available)))
+        require(not missing, f"install these extensions for {bin_dir}: {missing}")
+        for name, version in self.versions:
+            if () < numbers(available[name]) < numbers(version):
+                raise Refusal(
+                    f"the cluster uses {name} {version}: install that or a newer one for {bin_dir}",
+                    AVAILABLE,
+                    f"{name} {available[name]}",
+                )
+
     def require_same(self, bin_dir: str) -> None:
         """Members share their indexes, so they must sort alike."""
         changes = "; ".join(self.compare(bin_dir).values())
         require(not changes, f"indexes on text could miss rows on this member: {changes}")
+
+
+def numbers(version: str) -> tuple[int, ...]:
+    """The leading ones, so that 3.5.0rc1 is not taken to be newer than 3.5.0."""
+    found = re.match(r"[0-9]+(\.[0-9]+)*", version)
+    return tuple(map(int, found[0].split("."))) if found else ()
 
 
 def quoted(text: str) -> str:
