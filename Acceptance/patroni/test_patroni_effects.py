@@ -102,11 +102,53 @@ def test_the_leader_stays_where_clients_reach_it(cluster):
 def test_a_leader_that_can_not_archive_hands_back(cluster):
     with cluster.running({}):
         cluster.on("pg3", "sed", "-i", "s/^.main./[other]/", "/etc/pgbackrest.conf")
-        assert "archiving worked before" in said(
-            cluster.start("switchover", status=1, candidate="pg3")
-        )
+        text = said(cluster.start("switchover", status=1, candidate="pg3"))
+        assert "archiving worked before" in text
+        assert "asked SELECT archived_count" in text and "answer archived_count =" in text
         assert cluster.leader() == "pg1"
         cluster.assert_serves("pg1")
+
+
+def test_a_rollback_to_a_leader_that_can_not_archive_fails(cluster):
+    with cluster.running({}):
+        cluster.start("switchover", candidate="pg2")
+        cluster.on("pg1", "sed", "-i", "s/^.main./[other]/", "/etc/pgbackrest.conf")
+        done = cluster.reprise("rollback", "switchover", "--yes", status=None)
+        assert "archiving worked before" in said(done.stdout + done.stderr) and done.returncode
+        cluster.on("pg1", "sed", "-i", "s/^.other./[main]/", "/etc/pgbackrest.conf")
+        cluster.sql("pg1", "SELECT txid_current(), pg_switch_wal()")
+        cluster.reprise("rollback", "switchover", "--yes")
+        cluster.assert_serves("pg1")
+
+
+def test_a_rollback_has_patroni_repeat_a_failed_write(cluster):
+    with cluster.running({}):
+        cluster.start("configure", set="work_mem=8MB", patience="20s")
+        file = cluster.sql("pg3", "SHOW config_file")
+        cluster.on("pg3", "sh", "-ec", f"chown root {file}; chmod 644 {file}")
+        assert cluster.reprise("rollback", "configure", "--yes", status=None).returncode
+        assert cluster.sql("pg3", "SHOW work_mem") == "8MB"
+        cluster.on("pg3", "chown", "postgres", file)
+        cluster.reprise("rollback", "configure", "--yes")
+        assert cluster.sql("pg3", "SHOW work_mem") == "4MB"
+
+
+def test_tls_stays_on_for_a_role_that_needs_it(cluster):
+    certify = """cd /var/lib/postgresql/15/main
+        openssl req -x509 -newkey rsa -nodes -subj /CN=pg -keyout server.key -out server.crt
+        chown postgres server.*"""
+    client = ("psql", "-XAtw", "host=pg1 user=tls dbname=postgres")
+    own = ["hostssl all tls all trust", "host all tls all reject"]
+    with cluster.running({}):
+        for host in cluster.hosts:
+            cluster.on(host, "sh", "-ec", certify)
+        cluster.sql("pg1", "CREATE ROLE tls LOGIN")
+        cluster.configure(postgresql={"parameters": {"ssl": "on"}, "pg_hba": own + rules(cluster)})
+        eventually(lambda: cluster.sql("pg1", "SHOW ssl") == "on")
+        cluster.on("pg3", "systemd-run", *client, "-cSELECT pg_sleep(900)")
+        eventually(lambda: cluster.sql("pg1", "SELECT 1 FROM pg_stat_activity WHERE usename='tls'"))
+        cluster.refuses("would lock out tls from", "configure", set="ssl=off")
+        assert cluster.on("pg3", *client, "-cSELECT 1") == "1"
 
 
 def test_a_restart_hands_back_if_commits_hang(cluster):

@@ -93,7 +93,9 @@ AFTERCARE = Program(
 PROGRAMS = {
     "survey": Program("rollout.survey", "Survey", ((CLUSTER, "identify"), (EARLIER, "leader"))),
     "service": Program(
-        "service.command", "Service", ((SERVICE, "working working_elsewhere kept intact lost"),)
+        "service.command",
+        "Service",
+        ((SERVICE, "working working_elsewhere kept intact serves lost"),),
     ),
     "switch": Program(
         "rollout.switch",
@@ -144,6 +146,7 @@ PROGRAMS = {
             (PATCH, "write revert disown tidy"),
             ("Patroni's logins, to each member", "logins_work"),
             (SETTINGS, "reloaded effective restored"),
+            ("POST /reload", "reload"),
             (RESTART, "restart_replica"),
             (f"{SWITCH}, or {RESTART}", "restart_leader"),
         ),

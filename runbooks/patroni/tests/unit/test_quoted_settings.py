@@ -30,6 +30,7 @@ def test_the_value_that_the_server_runs_with(command):
 def test_a_colleagues_value():
     assert refusal("wanted", "work_mem", "9MB") == ("GET /config", "work_mem = '9MB'")
     assert refusal("wanted", "work_mem", None) == ("GET /config", "work_mem is not set")
+    assert refusal("wanted", "archive_command", "x")[1] == "archive_command is not shown"
 
 
 def test_a_command_from_a_members_file_is_withheld():

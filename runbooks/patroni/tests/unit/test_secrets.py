@@ -118,7 +118,7 @@ class Planning(unittest.TestCase):
         server = mock.Mock(
             settings={n: {**row, "shown": v, "source": s} for n, (v, s) in present.items()},
             **{f"{name}.return_value": [] for name in ("needing_restart", "stale", "lowered")},
-            **{"overrides.return_value": {}},
+            **{"overrides.return_value": {}, "ends_tls.return_value": False},
         )
         planned = Change.of(dynamic, dict.fromkeys(present, "new"), [], []).dump()
         self.enterContext(mock.patch.object(review, "try_logins", return_value={}))

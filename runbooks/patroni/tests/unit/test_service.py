@@ -151,6 +151,23 @@ class Probes(Case):
             noted, f"commits; archiving; {SAFEGUARDS}; replication to the consumer feed"
         )
 
+    def test_consumers_that_share_a_name_are_counted(self):
+        service = self.on("pg1", Service, "\n\n")
+        service._probes = lambda *_: []
+        service.member.column = lambda query: ["pg2", "feed", "feed"]
+        senders = self.status["pg1"]["replication"]
+        senders += [{"application_name": "feed", "state": "streaming"}] * 2
+        worked = "h1\t" + service._working()
+        service.kept(worked)
+        senders.pop()
+        with self.refused("consumer feed .* only 1 of 2"):
+            service.kept(worked)
+        # Each replica lists the consumers of a leader outside the run.
+        service.kept(
+            "h1\tPostgreSQL on pg1\n"
+            + "".join(f"h{n}\treplication to the consumer feed\n" for n in (2, 3))
+        )
+
     def test_a_member_owes_no_pooler_that_only_others_could_query(self):
         label = "queries to shop through lb:6432"
         worked = f"h1\tPostgreSQL on pg1; {label}\nh2\tPostgreSQL on pg2; not: {label}"

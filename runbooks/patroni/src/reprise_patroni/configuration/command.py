@@ -14,13 +14,16 @@ from reprise_patroni.access import temporary
 from reprise_patroni.configuration.change import Change, Values, hba_of, parameters_of, rules_in
 from reprise_patroni.configuration.logins import try_logins
 from reprise_patroni.configuration.review import Reviewing
+from reprise_patroni.configuration.secrecy import may_be_secret
 from reprise_patroni.documents import Json, section
 from reprise_patroni.refusal import Hopeless, Refusal, require
 from reprise_patroni.rollout.pools import Overrun
 from reprise_patroni.rollout.switch import Switching, retry
+from reprise_patroni.rollout.topology import Topology
 from reprise_patroni.system import insist, read
 
 WRITE_SECONDS = 30
+RELOAD_SECONDS = 5
 
 
 def shown(body: Json, present: object) -> Json:
@@ -68,12 +71,12 @@ class Configuring(Reviewing, Switching):
     def wanted(self, planned: str) -> None:
         dynamic = self._get("/config")
         if names := Change.load(planned).overwritten(dynamic):
-            found = {n: parameters_of(dynamic).get(n.lower()) for n in names if n != "pg_hba"}
-            rules = ["pg_hba has other rules"] * ("pg_hba" in names)
+            hidden = [name for name in names if name == "pg_hba" or may_be_secret(name)]
+            found = {n: parameters_of(dynamic).get(n.lower()) for n in names if n not in hidden}
             raise Hopeless(
                 f"somebody has changed {', '.join(names)} during the run",
                 "GET /config",
-                "; ".join(assignments(found, "is not set") + rules),
+                "; ".join(assignments(found, "is not set") + [f"{n} is not shown" for n in hidden]),
             )
 
     def disown(self, planned: str) -> None:
@@ -137,6 +140,20 @@ class Configuring(Reviewing, Switching):
     def _values(self, planned: str) -> Values:
         dynamic = parameters_of(self._get("/config"))
         return {name: dynamic.get(name) for name in Change.load(planned).values}
+
+    def reload(self, planned: str, patience: str) -> None:
+        """Patroni does not retry when it has failed to write PostgreSQL's files, as on a full disk.
+        A reload also applies pending edits of its own file, so only such a member gets one."""
+
+        def attempt() -> None:
+            # A member that is down has not been shown to be stale.
+            self._parameters()
+            try:
+                retry(lambda: self.reloaded(planned), RELOAD_SECONDS)
+            except Refusal:
+                self._change("POST", "/reload", {})
+
+        retry(attempt, float(patience))
 
     def reloaded(self, planned: str) -> None:
         server, values = self._parameters(), self._values(planned)
@@ -217,11 +234,17 @@ class Configuring(Reviewing, Switching):
                 with self._paused(run, patience, direction == "back"):
                     self._restart({"timeout": int(seconds)})
             else:
-                self.switch(self._name(), "", max_lag, patience, run, direction == "back")
+                wanted = self._first_leader(cluster, int(max_lag)) if direction == "back" else ""
+                self.switch(self._name(), wanted, max_lag, patience, run, direction == "back")
         except Overrun as error:
             # A rollback would only make the clients wait again.
             print(error, file=sys.stderr, flush=True)
         retry(lambda: self.settled(direction), seconds)
+
+    def _first_leader(self, cluster: Topology, max_lag: int) -> str:
+        """Only with that one is everything known to work. Empty if it can't take over."""
+        fit = (one.name for one in cluster.replicas if not cluster.objection(one, max_lag))
+        return next((name for name in fit if self.surveyed.get(name, {}).get("leads")), "")
 
     def _waiting(self, planned: str, direction: str) -> list[str]:
         """The parameters for which this member must restart. A rollback spares a server that has

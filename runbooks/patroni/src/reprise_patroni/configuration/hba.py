@@ -123,21 +123,31 @@ def methods(rules: list[Json], session: Json) -> set[str]:
     return found | {"reject"}
 
 
-def consequences(member: Member, rules: list[Json], dispensable: list[str]) -> list[str]:
+def in_force(member: Member) -> list[Json]:
+    return [rule for rule in member.rows(RULES) if rule["type"]]
+
+
+def consequences(
+    member: Member, rules: list[Json], dispensable: list[str], ends_tls: bool = False
+) -> list[str]:
     """Refuses to lock out a role that is connected, and describes how other logins change."""
-    present = [rule for rule in member.rows(RULES) if rule["type"]]
+    present = in_force(member)
     notes = set()
     for session in member.rows(SESSIONS):
-        old, new = methods(present, session), methods(rules, session)
+        loses_tls = ends_tls and session["ssl"]
+        old = methods(present, session)
+        new = methods(rules, {**session, "ssl": False} if loses_tls else session)
         role, source = session["role"], session["address"] or "the local socket"
         login = f"{role} from {source} to {session['database'] or 'replication'}"
         if new == {"reject"} != old:
             require(
                 role in dispensable,
-                f"the rules would lock out {login}, which is connected now."
+                f"{'without TLS, ' * loses_tls}the rules would lock out {login}, which is connected now."
                 f" If you intend that, add --input lock_out={role}",
             )
             notes.add(f"{login} is locked out.")
         elif new != old:
             notes.add(f"{login} changes from {'/'.join(sorted(old))} to {'/'.join(sorted(new))}.")
+        if loses_tls:
+            notes.add(f"{role} loses TLS: a client that requires it can't connect.")
     return sorted(notes)

@@ -124,6 +124,9 @@ class Parameters:
                     "PostgreSQL would not start with its logical slots", LOGICAL_SLOTS, slots
                 )
 
+    def ends_tls(self, values: Values) -> bool:
+        return "ssl" in values and self._compute("ssl", values) == "off"
+
     def _tls_files(self, values: Values) -> list[str]:
         """The trial also loads these, whose names may be relative to the real data directory."""
         kinds = ("cert", "key", "ca", "crl", "dh_params")

@@ -83,8 +83,10 @@ class Reviewing(Restarting):
         ]
         unknown = [name for name in values if name not in server.settings]
         notes += [f"No loaded library defines {name}, so it is not validated." for name in unknown]
-        if change.edits:
-            notes += self._inspect_rules(change, server, lock_out)
+        if (ends_tls := server.ends_tls(values)) or change.edits:
+            rules = self._new_rules(change, server) if change.edits else hba.in_force(self.member)
+            roles = lock_out.replace(",", " ").split()
+            notes += hba.consequences(self.member, rules, roles, ends_tls)
         restart = server.needing_restart(values)
         pending = [n for n, row in server.settings.items() if row["pending_restart"]]
         if restart and (earlier := [name for name in pending if name not in values]):
@@ -118,7 +120,7 @@ class Reviewing(Restarting):
             "this member's own Patroni configuration overrides pg_hba: remove it there, and reload",
         )
 
-    def _inspect_rules(self, change: Change, server: Parameters, lock_out: str) -> list[str]:
+    def _new_rules(self, change: Change, server: Parameters) -> list[Json]:
         self._refuse_local_rules()
         file, lines = self._hba_file(), self._hba_lines()
         used = server.settings["hba_file"]["setting"]
@@ -129,8 +131,7 @@ class Reviewing(Restarting):
             f"{file} differs from the leader's or from the dynamic configuration, and would be"
             " overwritten: make them agree",
         )
-        rules = hba.parsed(os.path.dirname(server.postgres), file, change.rules(managed))
-        return hba.consequences(self.member, rules, lock_out.replace(",", " ").split())
+        return hba.parsed(os.path.dirname(server.postgres), file, change.rules(managed))
 
     def work(self, planned: str, found: str) -> str:
         """Words that say what there is to do."""

@@ -28,7 +28,7 @@ def objects(member: Member, plan: Plan) -> dict[str, list[str]]:
     found = {kind: sorted(member.column(query)) for kind, query in OBJECTS.items()}
     own = {re.sub(r"[-.]", "_", name.lower()) for name in plan.members}
     found["slots"] = [name for name in found["slots"] if name not in own]
-    found["consumers"] = [name for name in found["consumers"] if name not in plan.members]
+    found["consumers"] = sorted(set(found["consumers"]).difference(plan.members))
     return found
 
 

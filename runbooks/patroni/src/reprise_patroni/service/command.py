@@ -8,12 +8,14 @@ from __future__ import annotations
 
 import contextlib
 import re
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from urllib.parse import quote, unquote
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.pgbouncer import Pooler, poolers
+from reprise_patroni.documents import section
 from reprise_patroni.membership.voters import aliases
 from reprise_patroni.refusal import Hopeless, Refusal
 from reprise_patroni.rollout.base import UNREADABLE, Rollout
@@ -69,8 +71,35 @@ def labels(worked: str) -> set[str]:
 
 
 def consumers(member: Member, cluster: Topology) -> list[str]:
-    others = set(member.column(probes.CONSUMERS)) - {one.name for one in cluster.members}
-    return [CONSUMER + plain(name) for name in sorted(others)]
+    """One for each connection: many keep their program's default name."""
+    members = {one.name for one in cluster.members}
+    return [CONSUMER + plain(one) for one in member.column(probes.CONSUMERS) if one not in members]
+
+
+def connections(worked: str, label: str) -> int:
+    """A member lists its own consumers. Those of a leader outside the run are listed by all."""
+    lists = [line.partition("\t")[2].split(SEPARATOR) for line in worked.splitlines()]
+    own = sum(one.count(label) for one in lists if one[0].startswith(MEMBER))
+    remote = [one.count(label) for one in lists if not one[0].startswith(MEMBER)]
+    return own + max(remote, default=0)
+
+
+def demand_consumers(cluster: Topology, worked: str, wanted: set[str]) -> None:
+    names = [
+        str(section(sender).get("application_name"))
+        for one in cluster.members
+        for sender in one.status.get("replication") or []
+    ]
+    present = Counter(CONSUMER + plain(name) for name in names)
+    for label in sorted(one for one in wanted if one.startswith(CONSUMER)):
+        now, before = present[label], connections(worked, label)
+        if now < before:
+            state = f"has only {now} of {before} connections" if now else "is no longer connected"
+            raise Refusal(
+                f"{label} worked before this run, and it {state}",
+                "SELECT application_name FROM pg_stat_replication, on each member",
+                ", ".join(names) or "no row",
+            )
 
 
 def through(member: Member, pooler: Pooler, place: str, worked: str) -> Iterator[Probe]:
@@ -154,14 +183,12 @@ class Service(Rollout):
     def _kept(self, worked: str) -> None:
         cluster, wanted = self._read(), self._wanted(worked)
         if self._speaks_for_leader(cluster, worked):
-            present = {CONSUMER + plain(name) for one in cluster.members for name in one.senders}
-            for label in sorted(one for one in wanted - present if one.startswith(CONSUMER)):
-                raise Refusal(
-                    f"{label} worked before this run, and it is no longer connected",
-                    "SELECT application_name FROM pg_stat_replication, on each member",
-                    ", ".join(name for one in cluster.members for name in one.senders) or "no row",
-                )
+            demand_consumers(cluster, worked, wanted)
         self._require(cluster, worked)
+
+    def serves(self, worked: str) -> None:
+        """`kept` without the consumers, which may have been retired before a rollback."""
+        self._require(self._read(), worked)
 
     def lost(self, worked: str) -> str:
         """What the new leader does not do for clients. `kept` reports the rest."""
@@ -171,7 +198,9 @@ class Service(Rollout):
                 try:
                     insist(lambda: self._require(cluster, worked), SETTLING_SECONDS)
                 except Refusal as error:
-                    return " ".join(str(error).split())
+                    quotes = {"asked": error.asked, "answer": error.answer}
+                    parts = [str(error), *(f"{k}: {v}" for k, v in quotes.items() if v)]
+                    return " ".join(" | ".join(parts).split())
         return ""
 
     def _wanted(self, worked: str) -> set[str]:

@@ -21,7 +21,7 @@ ARCHIVER = """SELECT archived_count, failed_count,
 RECOVERS = "SELECT pg_is_in_recovery() AS recovers"
 # Backups and the first copy of a subscribed table end by themselves. So does the sender of a lost
 # member, which outlives that member's key in the DCS: a live standby would acknowledge its WAL.
-CONSUMERS = r"""SELECT DISTINCT application_name FROM pg_stat_replication WHERE state = 'streaming'
+CONSUMERS = r"""SELECT application_name FROM pg_stat_replication WHERE state = 'streaming'
     AND application_name !~ '^pg_basebackup$|_sync_\d' AND NOT EXISTS (
       SELECT FROM pg_replication_slots WHERE active_pid = pid AND temporary)
     AND (write_lsn < sent_lsn AND reply_time < now() - interval '15 seconds' AND pid NOT IN (
