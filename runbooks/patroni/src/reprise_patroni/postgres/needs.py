@@ -124,9 +124,9 @@ class Needs(NamedTuple):
 
 
 def numbers(version: str) -> tuple[int, ...]:
-    """The leading ones, so that 3.5.0rc1 is not taken to be newer than 3.5.0."""
+    """The leading ones, without trailing zeros: 3.5, 3.5.0 and 3.5.0rc1 count as the same."""
     found = re.match(r"[0-9]+(\.[0-9]+)*", version)
-    return tuple(map(int, found[0].split("."))) if found else ()
+    return tuple(map(int, re.sub(r"(\.0+)+$", "", found[0]).split("."))) if found else ()
 
 
 def quoted(text: str) -> str:
