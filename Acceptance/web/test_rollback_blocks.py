@@ -6,6 +6,7 @@ RECORD=VERSION saves a stopped run of the current program.
 import itertools
 import json
 import os
+import re
 import unittest
 
 from saved_state import FIXTURES, load, save
@@ -109,6 +110,22 @@ class RollbackBlocks(unittest.TestCase):
         place.reprise("run", "work")
         tasks = json.loads(place.reprise("report", "work", "--format=json"))["tasks"]
         self.assertEqual([one["step"] for one in tasks if one["state"] == "done"], ["s"])
+
+    def test_the_history_has_its_steps_only_once_they_have_run(self):
+        def kinds():
+            rows = map(json.loads, place.reprise("history", run, "--json").splitlines())
+            return [row["kind"] for row in rows if row.get("step") == "change/undo/restore"]
+
+        place = self.start()
+        run = re.search(r"run (\w+) of work", place.reprise("run", "work", warnings=True))[1]
+        self.assertEqual(kinds(), [])
+        place.reprise("rollback", "work", "--yes")
+        self.assertEqual(kinds(), ["rollback"])
+
+    def test_a_short_plan_does_not_say_that_it_passes(self):
+        checks = "".join(f"step c{number} {{ check `true` }}\n" for number in range(15))
+        place = self.start(body=checks + "rollback { step u { run `:` } }\nstep s { run `:` }")
+        self.assertIn("passes now: 15 steps, from c0 to c14", place.reprise("plan", "work"))
 
     def test_a_step_that_the_block_would_not_undo_is_an_error(self):
         block, step = "rollback { step u { run `:` } }", "step s { run `:` }"

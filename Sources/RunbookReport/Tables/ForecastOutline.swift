@@ -46,7 +46,8 @@ struct ForecastOutline {
   }
 
   private func isSkipped(_ step: ForecastStep) -> Bool {
-    step.rows.allSatisfy { $0.verdict == .leftOut }
+    index.step(step.instance.path)?.rollbackBlock != nil
+      || step.rows.allSatisfy { $0.verdict == .leftOut }
   }
 
   /// Whether it has neither a failure, nor a question, nor a diff or the `apply` of one.

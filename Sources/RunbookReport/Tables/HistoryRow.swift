@@ -62,10 +62,16 @@ package struct HistoryRows {
   private var currentHosts: [Instance: Set<Target>]?
 
   private var isDriven: Bool = true
+  /// The steps of `rollback` blocks. The run passes them on its way forward, and nothing happens then.
+  private var undoers: Set<StepPath> = []
 
   private let words: ReportWords
 
-  package init(_ language: ReportWords.Language = .en) { words = ReportWords(language) }
+  /// - Parameter plan: the one that the run started with. A history is still worth showing if that can't be read.
+  package init(_ language: ReportWords.Language = .en, plan: Plan? = nil) {
+    words = ReportWords(language)
+    if let plan { noteUndoers(of: plan) }
+  }
 
   package init(_ facts: some Sequence<Fact>) {
     self.init()
@@ -89,6 +95,8 @@ package struct HistoryRows {
     let time = fact.time
     loops.take(fact.event)
     switch fact.event {
+    case .taskEnded(let id, let outcome) where outcome.isGood && undoers.contains(id.step):
+      flights[id] = nil
     case .runStarted(let run):
       add(
         time, .event, run.notStarted.map(words.status(of:)) ?? words("run started", "début de l'exécution") + only(run.limit),
@@ -224,6 +232,7 @@ package struct HistoryRows {
     case .driftIgnored(let by):
       add(time, .decision, words("drift ignored", "ce qui ne tient plus est ignoré"), by: by)
     case .adopted(let adoption):
+      noteUndoers(of: adoption.plan)
       for (old, new) in adoption.renamed.sorted(by: { $0.key < $1.key }) {
         add(time, Instance(old), nil, words("continues as \(new)", "devient \(new)"))
       }
@@ -309,6 +318,11 @@ package struct HistoryRows {
       close(id, .abandoned, at: time, note)
       rows[rows.count - 1].duration = nil
     }
+  }
+
+  private mutating func noteUndoers(of plan: Plan) {
+    undoers = []
+    plan.forEachStep { if $0.rollbackBlock != nil { undoers.insert($0.path) } }
   }
 
   private mutating func rename(_ steps: [StepPath: StepPath]) {

@@ -43,7 +43,7 @@ import RunbookSystem
 
   private func history(_ visit: Visit) async throws -> Response {
     let (paging, run) = try (Paging(visit), visit.parameter("run"))
-    var rows = HistoryRows()
+    var rows = HistoryRows(plan: try? await runs.store.source(of: run).plan)
     try await runs.store.forEachFact(of: run) { rows.take($0.fact) }
     return try paging.page(of: rows.all) { HistoryRecord($0, run: run) }
   }

@@ -32,7 +32,7 @@ import RunbookSystem
   }
 
   private func history(of run: String) async throws -> Response {
-    var rows = HistoryRows()
+    var rows = HistoryRows(plan: try? await runs.store.source(of: run).plan)
     try await runs.store.forEachFact(of: run) { rows.take($0.fact) }
     return jsonLines(rows.all.map { HistoryRecord($0, run: run).json })
   }

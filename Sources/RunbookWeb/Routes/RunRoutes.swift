@@ -63,7 +63,8 @@ import RunbookSystem
 
   private func history(_ visit: Visit) async throws -> Response {
     let run = try await runs.facts(of: visit.parameter("run"))
-    var rows = HistoryRows(visit.language)
+    let plan = try? await runs.store.source(of: run.summary.id).plan
+    var rows = HistoryRows(visit.language, plan: plan)
     try await runs.store.forEachFact(of: run.summary.id) { rows.take($0.fact) }
     if run.summary.state == .interrupted { rows.interrupt() }
     let body = HistoryPage.body(rows.all, run.view(for: visit))

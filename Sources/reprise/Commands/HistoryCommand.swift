@@ -89,8 +89,8 @@ struct HistoryCommand: Command {
     var table: HistoryTable = HistoryTable(clock: .local)
     // A filter may leave the first parts empty, which would say nothing about the columns.
     let isInParts: Bool = summary.eventCount > 3 * Self.partRows && (json || step == nil && host == nil)
-    if isInParts, !json {
-      let source: RunSource = try await store.source(of: summary.id)
+    let source: RunSource? = try? await store.source(of: summary.id)
+    if isInParts, !json, let source {
       table.expect(
         steps: PlanIndex(source.plan).steps.map(\.path), hosts: source.binding.hosts.map(\.name))
     }
@@ -106,7 +106,7 @@ struct HistoryCommand: Command {
       head = []
     }
     // In parts, so that a pager shows the first screen before the rest is read.
-    var fold: HistoryRows = HistoryRows()
+    var fold: HistoryRows = HistoryRows(plan: source?.plan)
     var written: Int = 0
     try await store.forEachFact(of: summary.id, while: { Output.standard.isOpen }) {
       fold.take($0.fact)
