@@ -6,6 +6,7 @@ serve a rollback, and a cluster that has failed over meanwhile.
 
 from __future__ import annotations
 
+import contextlib
 import json
 import sys
 from collections.abc import Callable
@@ -142,16 +143,24 @@ class Configuring(Reviewing, Switching):
         return {name: dynamic.get(name) for name in Change.load(planned).values}
 
     def reload(self, planned: str, patience: str) -> None:
-        """Patroni does not retry when it has failed to write PostgreSQL's files, as on a full disk.
-        A reload also applies pending edits of its own file, so only such a member gets one."""
+        """Patroni does not retry a change that it has failed to apply, as on a full disk, and even
+        restarts without it. Only such a member is reloaded: that also applies edits of its own file."""
+
+        def applied() -> None:
+            self.reloaded(planned)
+            unwritten = self._parameters().unwritten(self._values(planned))
+            require(not unwritten, f"Patroni has not written {', '.join(unwritten)}")
 
         def attempt() -> None:
-            # A member that is down has not been shown to be stale.
+            # Waits for a member that is down.
             self._parameters()
             try:
-                retry(lambda: self.reloaded(planned), RELOAD_SECONDS)
+                retry(applied, RELOAD_SECONDS)
             except Refusal:
                 self._change("POST", "/reload", {})
+                # Patroni may be ignoring a colleague's value. The checks that follow decide.
+                with contextlib.suppress(Refusal):
+                    retry(applied, min(float(patience), WRITE_SECONDS))
 
         retry(attempt, float(patience))
 

@@ -237,6 +237,11 @@ class Parameters:
         fixed = [n for n in values if self.settings.get(n, {}).get("context") == "postmaster"]
         return [name for name in fixed if not self._is_effective(name, values)]
 
+    def unwritten(self, values: Values) -> list[str]:
+        """Those that a restart would not change, because the files have another value."""
+        waiting = [name for name in self.needing_restart(values) if "." not in name]
+        return [name for name in waiting if self._compute(name, values) != self._compute(name, {})]
+
     def lowered(self, values: Values) -> list[str]:
         """The limits that would fall below the primary's, as far as this member has replayed."""
         control = control_data(os.path.dirname(self.postgres), self.data)
