@@ -43,6 +43,8 @@ AUTOMATIC = {
 SESSION_SOURCES = ("global", "database", "user", "database user", "client", "session")
 SETTINGS = """SELECT lower(name) AS name, context, vartype, unit, reset_val, source, pending_restart,
     min_val, max_val, enumvals, setting, current_setting(name) AS shown FROM pg_settings"""
+WRITTEN = """SELECT lower(name) AS name, setting FROM pg_file_settings
+    WHERE sourcefile = current_setting('config_file') ORDER BY seqno"""
 OVERRIDES = """
     SELECT lower(split_part(setting, '=', 1)) AS name, concat_ws(' in ',
       'role ' || quote_ident(rolname), 'database ' || quote_ident(datname)) AS scope
@@ -191,6 +193,11 @@ class Parameters:
         )
         return self.member.column(query)
 
+    @cached_property
+    def _written(self) -> dict[str, str]:
+        """The values in Patroni's own postgresql.conf, without the files that it includes."""
+        return {row["name"]: row["setting"] for row in self.member.rows(WRITTEN)}
+
     def _compute(self, name: str, values: Values, *options: str) -> str:
         """The value that a server would start with, in the form of pg_settings.reset_val."""
         complete = {
@@ -216,7 +223,7 @@ class Parameters:
         row, value = self.settings.get(name), values[name]
         if "." in name:
             if value is None:
-                return not (row and row["pending_restart"])
+                return name not in self._written and not (row and row["pending_restart"])
             if row:
                 return row["source"] in SESSION_SOURCES or are_equal(row, row["reset_val"], value)
             # No library defines it, so pg_settings does not list it.
@@ -239,8 +246,13 @@ class Parameters:
 
     def unwritten(self, values: Values) -> list[str]:
         """Those that a restart would not change, because the files have another value."""
-        waiting = [name for name in self.needing_restart(values) if "." not in name]
-        return [name for name in waiting if self._compute(name, values) != self._compute(name, {})]
+        return [name for name in self.needing_restart(values) if not self._is_written(name, values)]
+
+    def _is_written(self, name: str, values: Values) -> bool:
+        if "." in name:
+            # `postgres -C` knows no default for an extension's parameter.
+            return self._written.get(name) == values[name]
+        return self._compute(name, values) == self._compute(name, {})
 
     def lowered(self, values: Values) -> list[str]:
         """The limits that would fall below the primary's, as far as this member has replayed."""
