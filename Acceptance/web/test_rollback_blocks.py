@@ -114,9 +114,18 @@ class RollbackBlocks(unittest.TestCase):
     def test_the_history_has_its_steps_only_once_they_have_run(self):
         def kinds():
             rows = map(json.loads, place.reprise("history", run, "--json").splitlines())
-            return [row["kind"] for row in rows if row.get("step") == "change/undo/restore"]
+            lines = map(json.loads, web.send("GET", f"/api/run/{run}/history").text.splitlines())
+            found, *served = (
+                [row["kind"] for row in source if row.get("step") == "change/undo/restore"]
+                for source in (rows, lines, web.items(f"/runs/{run}/history"))
+            )
+            self.assertEqual(served, [found, found])
+            self.assertEqual("restore" in web.send("GET", f"/run/{run}/history").text, bool(found))
+            return found
 
         place = self.start()
+        place.serve()
+        web = place.invite("reader")
         run = re.search(r"run (\w+) of work", place.reprise("run", "work", warnings=True))[1]
         self.assertEqual(kinds(), [])
         place.reprise("rollback", "work", "--yes")
