@@ -10,7 +10,7 @@ from reprise_patroni.access.pgbouncer import Pooler
 from reprise_patroni.refusal import Hopeless, Refusal
 from reprise_patroni.rollout.base import Rollout
 from reprise_patroni.rollout.routing import Routing
-from reprise_patroni.service import probes, safeguards
+from reprise_patroni.service import consumers, probes, safeguards
 from reprise_patroni.service.command import RemoteLeader, Service
 
 SAFEGUARDS = "automatic failover; reading the DCS"
@@ -21,6 +21,7 @@ class Case(test_topology.Case):
         super().setUp()
         self.disk = self.patch(safeguards, "fullest_disk", return_value=(50, 1 << 30))
         self.dcs = self.patch(safeguards, "ask_dcs", return_value=(True, ""))
+        self.silent = self.patch(consumers, "silent_senders", return_value=[])
         self.console = self.patch(Pooler, "command", return_value=[])
 
     def patch(self, *target, **behavior):
@@ -167,6 +168,30 @@ class Probes(Case):
             "h1\tPostgreSQL on pg1\n"
             + "".join(f"h{n}\treplication to the consumer feed\n" for n in (2, 3))
         )
+
+    def test_a_silent_sender_does_not_stand_in_for_a_lost_consumer(self):
+        self.silent.return_value = [4711]
+        for name in ("pg1", "pg2"):
+            service = self.on(name, Service, "\n\n")
+            service._probes = lambda *_: []
+            service.member.column = lambda query: ["feed"]
+            senders = self.status[name]["replication"] = [{"application_name": "feed"}] * 2
+            worked = "h1\tPostgreSQL on pg1\n" * (name != "pg1") + "h\t" + service._working()
+            service.kept(worked)
+            senders.pop()
+            with self.refused("consumer feed .* no longer connected"):
+                service.kept(worked)
+            senders.pop()
+
+    def test_a_sender_that_any_replica_has_counted_is_not_silent(self):
+        leader = mock.Mock(column=lambda query: ["feed"])
+        first = "h2\tcommits; silent sender 7 on pg1\nh3\t"
+        for second, silent in {
+            "commits; replication to the consumer feed": [],
+            "commits; silent sender 7 on pg1": ["feed"],
+            "not: commits": ["feed"],
+        }.items():
+            self.assertEqual(consumers.uncounted(leader, "pg1", first + second), silent)
 
     def test_a_member_owes_no_pooler_that_only_others_could_query(self):
         label = "queries to shop through lb:6432"

@@ -7,7 +7,7 @@ import textwrap
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.replacement.plan import Plan
-from reprise_patroni.service.probes import CONSUMERS
+from reprise_patroni.service.consumers import silent_senders, streaming
 
 WIDTH = 72
 MOST_NAMES = 10
@@ -17,18 +17,18 @@ OBJECTS = {
     "logical": "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical'",
     "subscriptions": "SELECT subname FROM pg_subscription",
     "prepared": "SELECT gid FROM pg_prepared_xacts",
-    "consumers": CONSUMERS,
 }
 
 
 def objects(member: Member, plan: Plan) -> dict[str, list[str]]:
     """The names of what does not survive by itself. Patroni creates its members' slots again."""
     if not plan.running:
-        return dict.fromkeys(OBJECTS, [])
+        return dict.fromkeys([*OBJECTS, "consumers"], [])
     found = {kind: sorted(member.column(query)) for kind, query in OBJECTS.items()}
     own = {re.sub(r"[-.]", "_", name.lower()) for name in plan.members}
     found["slots"] = [name for name in found["slots"] if name not in own]
-    found["consumers"] = sorted(set(found["consumers"]).difference(plan.members))
+    receivers = streaming(member, silent_senders(member))
+    found["consumers"] = sorted(set(receivers).difference(plan.members))
     return found
 
 

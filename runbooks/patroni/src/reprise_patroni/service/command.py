@@ -8,34 +8,26 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from urllib.parse import quote, unquote
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.pgbouncer import Pooler, poolers
-from reprise_patroni.documents import section
 from reprise_patroni.membership.voters import aliases
 from reprise_patroni.refusal import Hopeless, Refusal
 from reprise_patroni.rollout.base import UNREADABLE, Rollout
 from reprise_patroni.rollout.switch import retry
 from reprise_patroni.rollout.topology import Leaderless, Topology
-from reprise_patroni.service import probes, safeguards
+from reprise_patroni.service import consumers, probes, safeguards
+from reprise_patroni.service.notes import MEMBER, SEPARATOR, labels, plain
 from reprise_patroni.system import insist
 
-SEPARATOR = "; "
-MEMBER = "PostgreSQL on "
-CONSUMER = "replication to the consumer "
 POOLED = re.compile(r"(?:queries|writes) to (\S+)")
 SETTLING_SECONDS = 20
 RETRY_SECONDS = 0.5
 
 Probe = tuple[str, Callable[[], None]]
-
-
-def plain(name: str) -> str:
-    return re.sub(r"[^\w.:-]", "_", name, flags=re.ASCII) or "unnamed"
 
 
 def works(probe: Callable[[], None]) -> bool:
@@ -62,44 +54,6 @@ def demand(candidates: Iterable[Probe], wanted: set[str]) -> None:
             kind = Hopeless if isinstance(error, Hopeless) else Refusal
             reason = f"{label} worked before this run, but now: {error}"
             raise kind(reason, error.asked, error.answer) from None
-
-
-def labels(worked: str) -> set[str]:
-    """`worked` has lines HOST<tab>LABELS."""
-    lists = (line.partition("\t")[2] for line in worked.splitlines())
-    return set(SEPARATOR.join(lists).split(SEPARATOR)) - {""}
-
-
-def consumers(member: Member, cluster: Topology) -> list[str]:
-    """One for each connection: many keep their program's default name."""
-    members = {one.name for one in cluster.members}
-    return [CONSUMER + plain(one) for one in member.column(probes.CONSUMERS) if one not in members]
-
-
-def connections(worked: str, label: str) -> int:
-    """A member lists its own consumers. Those of a leader outside the run are listed by all."""
-    lists = [line.partition("\t")[2].split(SEPARATOR) for line in worked.splitlines()]
-    own = sum(one.count(label) for one in lists if one[0].startswith(MEMBER))
-    remote = [one.count(label) for one in lists if not one[0].startswith(MEMBER)]
-    return own + max(remote, default=0)
-
-
-def demand_consumers(cluster: Topology, worked: str, wanted: set[str]) -> None:
-    names = [
-        str(section(sender).get("application_name"))
-        for one in cluster.members
-        for sender in one.status.get("replication") or []
-    ]
-    present = Counter(CONSUMER + plain(name) for name in names)
-    for label in sorted(one for one in wanted if one.startswith(CONSUMER)):
-        now, before = present[label], connections(worked, label)
-        if now < before:
-            state = f"has only {now} of {before} connections" if now else "is no longer connected"
-            raise Refusal(
-                f"{label} worked before this run, and it {state}",
-                "SELECT application_name FROM pg_stat_replication, on each member",
-                ", ".join(names) or "no row",
-            )
 
 
 def through(member: Member, pooler: Pooler, place: str, worked: str) -> Iterator[Probe]:
@@ -144,7 +98,7 @@ class Service(Rollout):
         found += noted([*self._probes(cluster), self._room()])
         if cluster.member(self._name()).leads:
             found += noted(self._safeguards(cluster))
-        return SEPARATOR.join(found + consumers(self.member, cluster))
+        return SEPARATOR.join(found + consumers.noted(self.member, self._name(), cluster))
 
     def working_elsewhere(self, worked: str) -> str:
         cluster = retry(self._read, SETTLING_SECONDS)
@@ -157,7 +111,9 @@ class Service(Rollout):
         if found:
             found += noted(self._safeguards(cluster))
         if "commits" in found:
-            found += consumers(RemoteLeader(self.member, cluster), cluster)
+            found += consumers.noted(
+                RemoteLeader(self.member, cluster), cluster.leader.name, cluster
+            )
         return SEPARATOR.join(found)
 
     def kept(self, worked: str, seconds: str = "0") -> None:
@@ -182,8 +138,14 @@ class Service(Rollout):
 
     def _kept(self, worked: str) -> None:
         cluster, wanted = self._read(), self._wanted(worked)
-        if self._speaks_for_leader(cluster, worked):
-            demand_consumers(cluster, worked, wanted)
+        speaks = self._speaks_for_leader(cluster, worked)
+        silent = consumers.uncounted(self.member, self._name(), worked)
+        if speaks and cluster.leader.name != self._name():
+            silent += consumers.uncounted(
+                RemoteLeader(self.member, cluster), cluster.leader.name, worked
+            )
+        if speaks or silent:
+            consumers.demand(cluster, worked, wanted, silent)
         self._require(cluster, worked)
 
     def serves(self, worked: str) -> None:

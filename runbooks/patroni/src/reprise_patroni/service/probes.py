@@ -19,14 +19,6 @@ WRITE = "SELECT lo_unlink(lo_create(0)), current_setting('transaction_read_only'
 ARCHIVER = """SELECT archived_count, failed_count,
     (SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name ~ 'ready$') AS waiting FROM pg_stat_archiver"""
 RECOVERS = "SELECT pg_is_in_recovery() AS recovers"
-# Backups and the first copy of a subscribed table end by themselves. So does the sender of a lost
-# member, which outlives that member's key in the DCS: a live standby would acknowledge its WAL.
-CONSUMERS = r"""SELECT application_name FROM pg_stat_replication WHERE state = 'streaming'
-    AND application_name !~ '^pg_basebackup$|_sync_\d' AND NOT EXISTS (
-      SELECT FROM pg_replication_slots WHERE active_pid = pid AND temporary)
-    AND (write_lsn < sent_lsn AND reply_time < now() - interval '15 seconds' AND pid NOT IN (
-      SELECT active_pid FROM pg_replication_slots WHERE active AND slot_type = 'logical')) IS NOT TRUE
-    ORDER BY 1 LIMIT 50"""
 
 
 def commit(member: Member) -> None:

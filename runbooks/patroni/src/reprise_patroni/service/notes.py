@@ -1,0 +1,18 @@
+"""The text in which a run keeps what worked before it."""
+
+from __future__ import annotations
+
+import re
+
+SEPARATOR = "; "
+MEMBER = "PostgreSQL on "
+
+
+def plain(name: str) -> str:
+    return re.sub(r"[^\w.:-]", "_", name, flags=re.ASCII) or "unnamed"
+
+
+def labels(worked: str) -> set[str]:
+    """`worked` has lines HOST<tab>LABELS."""
+    lists = (line.partition("\t")[2] for line in worked.splitlines())
+    return set(SEPARATOR.join(lists).split(SEPARATOR)) - {""}
