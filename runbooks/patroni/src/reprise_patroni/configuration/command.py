@@ -18,6 +18,7 @@ from reprise_patroni.configuration.review import Reviewing
 from reprise_patroni.configuration.secrecy import may_be_secret
 from reprise_patroni.documents import Json, section
 from reprise_patroni.refusal import Hopeless, Refusal, require
+from reprise_patroni.rollout.base import UNREADABLE
 from reprise_patroni.rollout.pools import Overrun
 from reprise_patroni.rollout.switch import Switching, retry
 from reprise_patroni.rollout.topology import Topology
@@ -148,20 +149,21 @@ class Configuring(Reviewing, Switching):
 
         def applied() -> None:
             self.reloaded(planned)
-            unwritten = self._parameters().unwritten(self._values(planned))
-            require(not unwritten, f"Patroni has not written {', '.join(unwritten)}")
+            server = self._parameters()
+            names = ", ".join(server.unwritten(self._values(planned)))
+            require(not names, f"Patroni has not written {names} to {server.file}: see its log")
 
         def attempt() -> None:
-            # Waits for a member that is down.
-            self._parameters()
+            # A server that is starting needs no reload. One that stays down may, to lose the new value.
+            with contextlib.suppress(Refusal, *UNREADABLE):
+                retry(self._parameters, seconds)
             try:
                 retry(applied, RELOAD_SECONDS)
             except Refusal:
                 self._change("POST", "/reload", {})
-                # Patroni may be ignoring a colleague's value. The checks that follow decide.
-                with contextlib.suppress(Refusal):
-                    retry(applied, min(float(patience), WRITE_SECONDS))
+                retry(applied, seconds)
 
+        seconds = min(float(patience), WRITE_SECONDS)
         retry(attempt, float(patience))
 
     def reloaded(self, planned: str) -> None:

@@ -241,17 +241,26 @@ class Parameters:
         )
 
     def needing_restart(self, values: Values) -> list[str]:
-        fixed = [n for n in values if self.settings.get(n, {}).get("context") == "postmaster"]
-        return [name for name in fixed if not self._is_effective(name, values)]
+        return [name for name in self._fixed(values) if not self._is_effective(name, values)]
+
+    def _fixed(self, values: Values) -> list[str]:
+        return [n for n in values if self.settings.get(n, {}).get("context") == "postmaster"]
 
     def unwritten(self, values: Values) -> list[str]:
-        """Those that a restart would not change, because the files have another value."""
-        return [name for name in self.needing_restart(values) if not self._is_written(name, values)]
+        """Those that the next start would not take, because the files have another value."""
+        return [name for name in self._fixed(values) if not self._is_written(name, values)]
 
     def _is_written(self, name: str, values: Values) -> bool:
         if "." in name:
             # `postgres -C` knows no default for an extension's parameter.
             return self._written.get(name) == values[name]
+        if (
+            values[name]
+            and name in self._controlled
+            and not self._controlled[name][1](values[name])
+        ):
+            # Patroni replaces a value that it finds invalid with its default.
+            values = {**values, name: None}
         return self._compute(name, values) == self._compute(name, {})
 
     def lowered(self, values: Values) -> list[str]:
