@@ -1,6 +1,7 @@
 """Everyday mishaps during the procedures, judged by what the cluster does afterwards."""
 
 import json
+import re
 import subprocess
 
 import pytest
@@ -121,16 +122,40 @@ def test_a_rollback_to_a_leader_that_can_not_archive_fails(cluster):
         cluster.assert_serves("pg1")
 
 
-def test_a_rollback_has_patroni_repeat_a_failed_write(cluster):
+@pytest.mark.parametrize(("name", "old"), [("work_mem", "4MB"), ("shop.cache", "")])
+def test_a_rollback_has_patroni_repeat_a_failed_write(cluster, name, old):
+    value = f"SELECT current_setting('{name}', true)"
     with cluster.running({}):
-        cluster.start("configure", set="work_mem=8MB", patience="20s")
+        cluster.start("configure", set=f"{name}=8MB", patience="20s")
         file = cluster.sql("pg3", "SHOW config_file")
         cluster.on("pg3", "sh", "-ec", f"chown root {file}; chmod 644 {file}")
         assert cluster.reprise("rollback", "configure", "--yes", status=None).returncode
-        assert cluster.sql("pg3", "SHOW work_mem") == "8MB"
+        assert cluster.sql("pg3", value) == "8MB"
         cluster.on("pg3", "chown", "postgres", file)
         cluster.reprise("rollback", "configure", "--yes")
-        assert cluster.sql("pg3", "SHOW work_mem") == "4MB"
+        assert cluster.sql("pg3", value) == old
+
+
+def test_a_failed_write_is_repeated_before_the_restart_for_an_extension(cluster):
+    name, hosts = "pg_stat_statements.max", ("pg2", "pg3", "pg1")
+    with cluster.running({}):
+        loaded = {"shared_preload_libraries": "pg_stat_statements", name: 1000}
+        cluster.configure(postgresql={"parameters": loaded})
+        for host in hosts:
+            eventually(lambda host=host: cluster.status(host).get("pending_restart"))
+            cluster.rest(host, "/restart", "POST", {})
+        cluster.leader()
+        cluster.start("configure", reset=name, patience="90s")
+        assert {cluster.sql(host, f"SHOW {name}") for host in hosts} == {"5000"}
+        file = cluster.sql("pg1", "SHOW config_file")
+        cluster.on("pg1", "sh", "-ec", f"chown root {file}; chmod 644 {file}")
+        started = cluster.each("postmaster_start_time")
+        done = cluster.reprise("rollback", "configure", "--yes", status=1)
+        assert f"Patroni has not written {name}" in said(done.stdout + done.stderr)
+        assert cluster.each("postmaster_start_time") == started
+        cluster.on("pg1", "chown", "postgres", file)
+        cluster.reprise("rollback", "configure", "--yes")
+        assert {cluster.sql(host, f"SHOW {name}") for host in hosts} == {"1000"}
 
 
 def test_tls_stays_on_for_a_role_that_needs_it(cluster):
@@ -213,6 +238,20 @@ def test_a_new_member_has_the_plugin_that_a_role_preloads(cluster):
             cluster.on(host, "install", "-Dt", f"{lib}/plugins", f"{lib}/auto_explain.so")
         cluster.sql("pg1", "CREATE ROLE x; ALTER ROLE x SET local_preload_libraries = auto_explain")
         cluster.refuses("uses the library $libdir/plugins/auto_explain", "add-member", member="pg4")
+
+
+def test_an_upgrade_needs_even_what_a_replica_has_always_lacked(cluster):
+    with cluster.running({"LAB_POSTGRES": "14"}):
+        cluster.sql("pg1", "CREATE EXTENSION hstore")
+        # Version 14 is mounted read-only.
+        for version in (14, 15):
+            library = f"/usr/lib/postgresql/{version}/lib/hstore.so"
+            cluster.on("pg3", "mount", "--bind", "/dev/null", library)
+        cluster.refuses("uses the library $libdir/hstore", "upgrade", version="15")
+        share = cluster.sql("pg3", "SELECT setting FROM pg_config WHERE name = 'SHAREDIR'")
+        cluster.on("pg3", "mount", "-t", "tmpfs", "tmpfs", f"{share}/extension")
+        cluster.on("pg3", "mv", "/usr/share/postgresql/15/extension/hstore.control", "/root")
+        cluster.refuses("15/bin: hstore", "upgrade", version="15")
 
 
 def test_a_clone_whose_source_is_lost_starts_again(cluster):
@@ -328,16 +367,25 @@ def test_only_a_consumer_that_answers_is_required(cluster):
     senders = "SELECT count(*) FROM pg_stat_replication WHERE application_name ~ 'live|silent' AND "
     with cluster.running({}):
         cluster.configure(postgresql={"parameters": {"wal_sender_timeout": "1h"}})
-        for name in ("live", "silent"):
+        for unit, name in {"live": "live", "silent": "silent", "namesake": "live"}.items():
             login = f"host=pg1 user=replicator password=lab-replication-password application_name={name}"
-            cluster.on("pg3", "mkdir", f"/tmp/{name}")
-            receive = ("pg_receivewal", "-D", f"/tmp/{name}", "-d", login)
-            cluster.on("pg3", "systemd-run", "--unit", name, *receive)
-        eventually(lambda: cluster.sql("pg1", senders + "write_lsn IS NOT NULL") == "2")
-        cluster.on("pg3", "systemctl", "kill", "--signal=STOP", "silent")
+            cluster.on("pg3", "mkdir", f"/tmp/{unit}")
+            receive = ("pg_receivewal", "-D", f"/tmp/{unit}", "-d", login)
+            cluster.on("pg3", "systemd-run", "--unit", unit, *receive)
+        eventually(lambda: cluster.sql("pg1", senders + "write_lsn IS NOT NULL") == "3")
+        cluster.on("pg3", "systemctl", "kill", "--signal=STOP", "silent", "namesake")
         eventually(
-            lambda: cluster.sql("pg1", senders + "reply_time < now() - '15s'::interval") == "1"
+            lambda: cluster.sql("pg1", senders + "reply_time < now() - '15s'::interval") == "2"
         )
         cluster.start("configure", set="work_mem=8MB")
         journal = json.dumps(cluster.events("configure"))
         assert "the consumer live" in journal and "the consumer silent" not in journal
+
+        cluster.on("pg3", "systemctl", "stop", "live")
+        done = cluster.reprise("rollback", "configure", "--yes", status=1)
+        text = said(done.stdout + done.stderr)
+        assert "consumer live worked before this run, and it is no longer connected" in text
+        skip = re.search(r"--skip-rollback \S+", text)[0].split()
+        done = cluster.reprise("resume", "configure", "--yes", *skip, status=None)
+        assert "partly rolled back" in said(done.stdout + done.stderr)
+        assert {cluster.sql(host, "SHOW work_mem") for host in ("pg1", "pg2", "pg3")} == {"4MB"}

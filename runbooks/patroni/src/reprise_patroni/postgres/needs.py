@@ -84,6 +84,16 @@ class Needs(NamedTuple):
             sorted(extensions),
         )
 
+    @classmethod
+    def in_full(cls, member: Member) -> Needs:
+        """With every extension and every function's library, even one that this member lacks now."""
+        needs = cls.of(member)
+        libraries, extensions = set(needs.libraries), set()
+        for name in member.databases().values():
+            libraries.update(member.column(FUNCTIONS, name))
+            extensions.update(member.column("SELECT extname FROM pg_extension", name))
+        return needs._replace(libraries=sorted(libraries), extensions=sorted(extensions))
+
     def compare(self, bin_dir: str) -> dict[str, str]:
         """Refuses what is missing there. Returns, by provider, a collation with another version."""
         changes = {}

@@ -73,7 +73,7 @@ class UpgradePlan(Replacement):
         self._check_patroni()
         self._choose_files()
         plan.dropped = self._dropped_parameters()
-        plan.recollated = Needs.of(member).compare(plan.new_bin)
+        plan.recollated = Needs.in_full(member).compare(plan.new_bin)
         template = member.rows(
             "SELECT *, pg_encoding_to_char(encoding) AS encoding_name FROM pg_database"
             " WHERE datname = 'template0'"
