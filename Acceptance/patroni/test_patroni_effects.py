@@ -136,6 +136,19 @@ def test_a_rollback_has_patroni_repeat_a_failed_write(cluster, name, old):
         assert cluster.sql("pg3", value) == old
 
 
+def test_patroni_3_repeats_a_failed_write_at_the_advised_restart(cluster):
+    with cluster.running({"LAB_PATRONI": "3.3.2"}):
+        cluster.start("configure", set="work_mem=8MB", patience="20s")
+        file = cluster.sql("pg3", "SHOW config_file")
+        cluster.on("pg3", "sh", "-ec", f"chown root {file}; chmod 644 {file}")
+        done = cluster.reprise("rollback", "configure", "--yes", status=1)
+        assert "run patronictl restart for this member" in said(done.stdout + done.stderr)
+        cluster.on("pg3", "chown", "postgres", file)
+        cluster.rest("pg3", "/restart", "POST", {})
+        cluster.reprise("resume", "configure")
+        assert {cluster.sql(host, "SHOW work_mem") for host in cluster.hosts} == {"4MB"}
+
+
 def test_a_failed_write_is_repeated_before_the_restart_for_an_extension(cluster):
     name, hosts = "pg_stat_statements.max", ("pg2", "pg3", "pg1")
     with cluster.running({}):

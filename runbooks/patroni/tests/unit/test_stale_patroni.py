@@ -53,7 +53,7 @@ def test_the_file_gets_the_old_value_whatever_the_server_runs_with(running):
 
 
 def test_no_restart_may_follow_while_the_file_can_not_be_written():
-    with pytest.raises(Refusal, match="has not written max_connections"):
+    with pytest.raises(Refusal, match="has not written max_connections.*patronictl restart"):
         Stale("200", writable=False).roll_back()
 
 

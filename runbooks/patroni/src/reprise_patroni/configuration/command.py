@@ -26,6 +26,10 @@ from reprise_patroni.system import insist, read
 
 WRITE_SECONDS = 30
 RELOAD_SECONDS = 5
+REWRITE = (
+    "Once the files are writable, resume. Patroni 3 may rewrite them only at a start:"
+    " there, run patronictl restart for this member first"
+)
 
 
 def shown(body: Json, present: object) -> Json:
@@ -154,14 +158,17 @@ class Configuring(Reviewing, Switching):
             require(not names, f"Patroni has not written {names} to {server.file}: see its log")
 
         def attempt() -> None:
-            # A server that is starting needs no reload. One that stays down may, to lose the new value.
+            # Waits for a server that is starting. One that stays down may need the reload to start.
             with contextlib.suppress(Refusal, *UNREADABLE):
                 retry(self._parameters, seconds)
             try:
                 retry(applied, RELOAD_SECONDS)
             except Refusal:
                 self._change("POST", "/reload", {})
-                retry(applied, seconds)
+                try:
+                    retry(applied, seconds)
+                except Refusal as error:
+                    raise Refusal(f"{error}. {REWRITE}", error.asked, error.answer) from None
 
         seconds = min(float(patience), WRITE_SECONDS)
         retry(attempt, float(patience))
