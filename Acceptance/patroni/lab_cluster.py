@@ -31,6 +31,11 @@ def eventually(condition, seconds=240):
     raise AssertionError(f"timeout: {condition}") from problem
 
 
+def said(text):
+    print(text)
+    return " ".join(text.split())
+
+
 def actions(events):
     """The first and last event of each attempt that ran an action."""
     starts = {e["attempt"]["key"]: e for e in events if e["event"] == "attemptStarted"}
