@@ -63,7 +63,7 @@ def refusals(cluster):
     three = list(cluster.hosts)
     cluster.refuses("run patroni/switchover first", "remove-member", member="pg1")
     cluster.refuses("knows nothing of pg7", "remove-member", member="pg7")
-    cluster.refuses("list pg4 in the inventory", "add-member", member="pg4")
+    cluster.refuses("once the inventory lists pg4", "add-member", member="pg4")
     cluster.refuses("is a member already", "add-member", member="pg2")
     cluster.on("pg2", "systemctl", "stop", "etcd")
     cluster.refuses("would lose its quorum", "remove-member", member="pg3")
