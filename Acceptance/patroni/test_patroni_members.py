@@ -125,6 +125,7 @@ def local_etcd(cluster):
     assert voters(cluster, "pg4") == set(map(address, cluster.all_hosts))
 
     cluster.on("pg4", "systemctl", "kill", "--kill-whom=main", "--signal=KILL", "patroni")
+    eventually(lambda: "pg4" not in cluster.rest("pg1", "/cluster"))
     cluster.start("remove-member", member="pg4")
     cluster.on("pg4", "pgrep", "-x", "postgres", status=1)
     assert cluster.sql("pg1", SLOTS).split() == ["pg2", "pg3"]

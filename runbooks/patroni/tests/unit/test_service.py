@@ -193,6 +193,14 @@ class Probes(Case):
         }.items():
             self.assertEqual(consumers.uncounted(leader, "pg1", first + second), silent)
 
+    def test_a_removed_member_is_no_lost_consumer(self):
+        service = self.on("pg1", Service, "\n\n")
+        service._probes = lambda *_: []
+        worked = "h1\tPostgreSQL on pg1; replication to the consumer pg_4\n-\tremoved: "
+        service.kept(worked + "pg+4")
+        with self.refused("consumer pg_4"):
+            service.kept(worked + "pg5")
+
     def test_a_member_owes_no_pooler_that_only_others_could_query(self):
         label = "queries to shop through lb:6432"
         worked = f"h1\tPostgreSQL on pg1; {label}\nh2\tPostgreSQL on pg2; not: {label}"

@@ -12,6 +12,7 @@ from reprise_patroni.rollout.topology import Topology
 from reprise_patroni.service.notes import MEMBER, SEPARATOR, labels, plain
 
 CONSUMER = "replication to the consumer "
+REMOVED = "removed: "
 UNCOUNTED = re.compile(r"silent sender (\d+) on (\S+)")
 # Backups and the first copy of a subscribed table end by themselves.
 # The order keeps many connections of one name from crowding out another name.
@@ -70,7 +71,9 @@ def demand(cluster: Topology, worked: str, wanted: set[str], silent: list[str]) 
     ]
     present = Counter(CONSUMER + plain(name) for name in names)
     present -= Counter(CONSUMER + plain(name) for name in silent)
-    for label in sorted(one for one in wanted if one.startswith(CONSUMER)):
+    removed = (one.removeprefix(REMOVED) for one in labels(worked) if one.startswith(REMOVED))
+    owed = wanted - {CONSUMER + plain(name) for name in removed}
+    for label in sorted(one for one in owed if one.startswith(CONSUMER)):
         now, before = present[label], connections(worked, label)
         if now < before:
             state = f"has only {now} of {before} connections" if now else "is no longer connected"
