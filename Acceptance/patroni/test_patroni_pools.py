@@ -15,7 +15,10 @@ def test_update(cluster):
     with cluster.running({**procedure.lab, **VARIANT}):
         procedure.prepare()
         with Bench(cluster) as bench:
-            cluster.start("update", pgbouncers=",".join(POOLERS))
+            print(cluster.start("update", pgbouncers=",".join(POOLERS)))
+            # These tell whether a route broke because of the run.
+            for host in cluster.all_hosts:
+                print(cluster.on(host, "journalctl", "-n80", "-u", "haproxy", "-u", "pgbouncer"))
             bench.wait()
         procedure.verify()
         assert_released(cluster)

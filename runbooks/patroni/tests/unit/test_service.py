@@ -201,6 +201,25 @@ class Probes(Case):
         with self.refused("consumer pg_4"):
             service.kept(worked + "pg5")
 
+    def with_a_broken_pooler(self):
+        """It worked while its host was not in the DCS."""
+        self.patch(Pooler, "is_beside_member", return_value=False)
+        self.patch(probes, "query_through", side_effect=Refusal("no server"))
+        worked = "h1\tPostgreSQL on pg1; queries to shop through 192.0.2.4:6432"
+        return self.on("pg1", Service, "\n\n192.0.2.4"), worked
+
+    def test_the_pooler_of_a_removed_member_is_not_owed(self):
+        service, worked = self.with_a_broken_pooler()
+        service.kept(worked + "\n-\tremoved: 192.0.2.4")
+        with self.refused("queries to shop"):
+            service.kept(worked + "\n-\tremoved: 192.0.2.5")
+
+    def test_a_pooler_is_still_owed_when_its_host_has_joined(self):
+        service, worked = self.with_a_broken_pooler()
+        self.entries["pg3"]["host"] = "192.0.2.4"
+        with self.refused("queries to shop"):
+            service.kept(worked)
+
     def test_a_member_owes_no_pooler_that_only_others_could_query(self):
         label = "queries to shop through lb:6432"
         worked = f"h1\tPostgreSQL on pg1; {label}\nh2\tPostgreSQL on pg2; not: {label}"

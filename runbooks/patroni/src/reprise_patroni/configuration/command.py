@@ -28,7 +28,7 @@ WRITE_SECONDS = 30
 RELOAD_SECONDS = 5
 REWRITE = (
     "Once the files are writable, resume. Patroni 3 may rewrite them only at a start:"
-    " there, run patronictl restart for this member first"
+    " there, run patronictl restart for this member first. On the leader, that interrupts writes"
 )
 
 

@@ -159,6 +159,7 @@ class Removing(Membership):
         plan = {
             "name": name,
             "host": leaver.host,
+            "addresses": sorted(leaver.addresses),
             "node": node.key if node else "",
             "gone": sorted(gone),
             "summary": self._describe(leaver, node, nodes, set(listed) - {name}, slot, unclaimed),
@@ -203,7 +204,8 @@ class Removing(Membership):
         )
 
     def tell(self, plan: str, key: str) -> str:
-        value = json.loads(plan)[key]
+        # An earlier run's plan has no addresses.
+        value = {"addresses": [], **json.loads(plan)}[key]
         return " ".join(value) if isinstance(value, list) else str(value)
 
     def _node(self, plan: str) -> Voter | None:

@@ -20,7 +20,7 @@ from reprise_patroni.rollout.base import UNREADABLE, Rollout
 from reprise_patroni.rollout.switch import retry
 from reprise_patroni.rollout.topology import Leaderless, Topology
 from reprise_patroni.service import consumers, probes, safeguards
-from reprise_patroni.service.notes import MEMBER, SEPARATOR, labels, plain
+from reprise_patroni.service.notes import MEMBER, SEPARATOR, labels, plain, removed
 from reprise_patroni.system import insist
 
 POOLED = re.compile(r"(?:queries|writes) to (\S+)")
@@ -211,7 +211,12 @@ class Service(Rollout):
                 (name for name, at in names.items() if at & aliases(pooler.host)), default=""
             )
             # One on a member's host is no longer due once that member is down, lost or removed.
-            if not home or cluster.member(home).runs:
-                yield from through(member, pooler, f" on {plain(home)}" * bool(home), worked)
+            if home and cluster.member(home).runs:
+                yield from through(member, pooler, f" on {plain(home)}", worked)
+                if worked:
+                    # It was noted without its host if that has joined since.
+                    yield from through(member, pooler, "", worked)
+            elif not home and removed(worked).isdisjoint(aliases(pooler.host)):
+                yield from through(member, pooler, "", worked)
         if writes:
             yield "archiving", partial(probes.archive, member)

@@ -9,10 +9,9 @@ from reprise_patroni.access.member import Member
 from reprise_patroni.documents import section
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.topology import Topology
-from reprise_patroni.service.notes import MEMBER, SEPARATOR, labels, plain
+from reprise_patroni.service.notes import MEMBER, SEPARATOR, labels, plain, removed
 
 CONSUMER = "replication to the consumer "
-REMOVED = "removed: "
 UNCOUNTED = re.compile(r"silent sender (\d+) on (\S+)")
 # Backups and the first copy of a subscribed table end by themselves.
 # The order keeps many connections of one name from crowding out another name.
@@ -71,8 +70,7 @@ def demand(cluster: Topology, worked: str, wanted: set[str], silent: list[str]) 
     ]
     present = Counter(CONSUMER + plain(name) for name in names)
     present -= Counter(CONSUMER + plain(name) for name in silent)
-    removed = (one.removeprefix(REMOVED) for one in labels(worked) if one.startswith(REMOVED))
-    owed = wanted - {CONSUMER + plain(name) for name in removed}
+    owed = wanted - {CONSUMER + plain(name) for name in removed(worked)}
     for label in sorted(one for one in owed if one.startswith(CONSUMER)):
         now, before = present[label], connections(worked, label)
         if now < before:

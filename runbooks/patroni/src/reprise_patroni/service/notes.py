@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 SEPARATOR = "; "
+REMOVED = "removed: "
 MEMBER = "PostgreSQL on "
 
 
@@ -16,3 +17,8 @@ def labels(worked: str) -> set[str]:
     """`worked` has lines HOST<tab>LABELS."""
     lists = (line.partition("\t")[2] for line in worked.splitlines())
     return set(SEPARATOR.join(lists).split(SEPARATOR)) - {""}
+
+
+def removed(worked: str) -> set[str]:
+    """The name and the addresses of a member that the run has taken out."""
+    return {one.removeprefix(REMOVED) for one in labels(worked) if one.startswith(REMOVED)}
