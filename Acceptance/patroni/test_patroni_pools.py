@@ -17,8 +17,8 @@ def test_update(cluster):
         with Bench(cluster) as bench:
             print(cluster.start("update", pgbouncers=",".join(POOLERS)))
             # These tell whether a route broke because of the run.
-            for host in cluster.all_hosts:
-                print(cluster.on(host, "journalctl", "-n80", "-u", "haproxy", "-u", "pgbouncer"))
+            for host in POOLERS:
+                print(cluster.on(host, "journalctl", "-u", "haproxy", "-u", "pgbouncer"))
             bench.wait()
         procedure.verify()
         assert_released(cluster)
