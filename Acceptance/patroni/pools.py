@@ -89,6 +89,12 @@ class Bench:
     def errors(self):
         return "".join((self.home / host).read_text() for host in self.hosts)
 
+    def route_logs(self):
+        """These tell whether a route broke because of the run."""
+        events = "Server |command issued|crashed"
+        command = ("journalctl", "-u", "haproxy", "-u", "pgbouncer", "--grep", events)
+        return "\n".join(self.cluster.on(host, *command, status=None) for host in self.hosts)
+
     def wait(self):
         """Waits for new commits through each PgBouncer; no client may have had an error. Returns the
         longest time without a commit through one of them since the last call, in seconds."""
@@ -100,7 +106,7 @@ class Bench:
             return "error" in self.errors() or any(p.poll() is not None for p in self.processes)
 
         eventually(lambda: has_failed() or self.cluster.sql(leader, count) == str(len(self.hosts)))
-        assert not has_failed(), self.errors()
+        assert not has_failed(), self.errors() + self.route_logs()
         gaps = f"""WITH old AS (DELETE FROM bench WHERE at < '{now}')
             SELECT extract(epoch FROM max(gap)) FROM
             (SELECT at - lag(at) OVER (PARTITION BY host ORDER BY at) AS gap FROM bench) gaps"""

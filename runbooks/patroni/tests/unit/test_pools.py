@@ -1,13 +1,15 @@
 """The list of PgBouncers, and the watcher that ends a pause which nobody else does."""
 
 import itertools
+import random
 import unittest
 import uuid
 from unittest import mock
 
-from reprise_patroni.access.pgbouncer import Pooler, poolers
+from reprise_patroni.access.pgbouncer import Pooler, Route, poolers
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout import pools, routing, watcher
+from reprise_patroni.rollout.settling import Settling
 
 
 class Entries(unittest.TestCase):
@@ -80,6 +82,69 @@ class Watching(unittest.TestCase):
         self.assertFalse(watcher.runs(run[:8]))
         watcher.stop(run)
         self.assertFalse(watcher.runs(run))
+
+
+class SharedBalancer(unittest.TestCase):
+    ROUTE = Route("lb", "5000", False)
+
+    def test_another_pooler_takes_no_turn_between_two_probes(self):
+        turns, is_nested = itertools.cycle([True, False]), False
+
+        def leads(route):
+            nonlocal is_nested
+            answer = next(turns)
+            if not is_nested:
+                is_nested = True
+                settling.holds(route)
+                is_nested = False
+            return answer
+
+        settling = Settling(leads)
+        self.assertFalse(settling.holds(self.ROUTE))
+
+    def test_other_clients_do_not_hide_the_former_leader(self):
+        chance = random.Random(1)
+        settling = Settling(lambda route: chance.random() < 0.5)
+        self.assertFalse(any(settling.holds(self.ROUTE) for _ in range(200)))
+
+    def test_only_a_success_is_remembered(self):
+        leads = mock.Mock(side_effect=Refusal("no server"))
+        settling = Settling(leads)
+        self.assertFalse(settling.holds(self.ROUTE))
+        leads.side_effect = lambda route: True
+        self.assertTrue(settling.holds(self.ROUTE))
+        leads.reset_mock()
+        self.assertTrue(settling.holds(self.ROUTE))
+        leads.assert_not_called()
+
+
+class RouteForReads(unittest.TestCase):
+    WRITES, READS = Route("192.0.2.9", "5000", False), Route("192.0.2.9", "5001", False)
+    POOLER = Pooler("", "pool", 6432)
+
+    def listing(self, *routes):
+        found = routing.Routing(None, 'a leader {"name": "a"}')
+        rows = [{"name": "db", "host": one.host, "port": one.port} for one in routes]
+        console = mock.Mock(show={"DATABASES": rows, "DNS_HOSTS": []}.get)
+        console.routes.return_value = [set(routes)]
+        found._consoles = {self.POOLER: console}
+        found._get = lambda path: {"members": [{"host": "192.0.2.1", "port": 5432}]}
+        return found
+
+    def test_it_does_not_stand_in_for_the_route_for_writes(self):
+        found = self.listing(self.WRITES, self.READS)
+        self.assertFalse(found._leads_on(self.POOLER, self.READS.__eq__, {self.WRITES}, set()))
+        self.assertTrue(found._leads_on(self.POOLER, self.WRITES.__eq__, {self.WRITES}, set()))
+
+    def test_a_callback_may_point_it_to_the_former_leader(self):
+        former, new = Route("192.0.2.1", "5432", False), Route("192.0.2.2", "5432", False)
+        found = self.listing(former, new)
+        self.assertTrue(found._leads_on(self.POOLER, new.__eq__, {former}, set()))
+
+    def test_it_is_not_awaited_for_having_reached_the_leader_once(self):
+        found, turns = self.listing(self.WRITES, self.READS), itertools.cycle([True, False, False])
+        found._leads = lambda route: route == self.WRITES or next(turns)
+        self.assertEqual(found._survey_routes(self.POOLER), ({self.WRITES}, set()))
 
 
 class LostPgBouncer(unittest.TestCase):

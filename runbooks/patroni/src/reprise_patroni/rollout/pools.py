@@ -25,6 +25,7 @@ from reprise_patroni.replacement.question import naming
 from reprise_patroni.rollout import watcher
 from reprise_patroni.rollout.base import UNREADABLE
 from reprise_patroni.rollout.routing import Routing, Unrouted
+from reprise_patroni.rollout.settling import Settling
 from reprise_patroni.system import attempt, insist, wait_for
 
 NOTE = "paused_pools"
@@ -160,9 +161,10 @@ class Pausing(Routing):
             timer.start()
             self._each(self._drain)
             print("The pools are paused.", flush=True)
+            holds = Settling(self._leads).holds
 
             def resume_when_routed(pooler: Pooler) -> None:
-                while timer.is_alive() and not self._leads_on(pooler, *known[pooler]):
+                while timer.is_alive() and not self._leads_on(pooler, holds, *known[pooler]):
                     time.sleep(0.05)
                 # Its clients need not wait for a slower one. `_resume` reports a failure.
                 with contextlib.suppress(Refusal):

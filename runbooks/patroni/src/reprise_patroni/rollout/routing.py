@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import time
+from collections.abc import Callable
 from functools import cached_property
 
 from reprise_patroni.access.console import Console
@@ -12,11 +13,9 @@ from reprise_patroni.access.pgbouncer import Pooler, Route, poolers
 from reprise_patroni.documents import lookup
 from reprise_patroni.membership.voters import aliases, host_of
 from reprise_patroni.refusal import Refusal, require
-from reprise_patroni.rollout.base import Rollout
+from reprise_patroni.rollout.base import UNREADABLE, Rollout
+from reprise_patroni.rollout.settling import Settling
 from reprise_patroni.rollout.topology import Topology
-
-# A balancer may alternate between the former leader and the new one for a while.
-PROBES = 4
 
 
 class Unrouted(Refusal):
@@ -80,6 +79,9 @@ class Routing(Rollout):
         why = "; ".join(reasons[:5]) or "it lists no database"
         if not leading:
             raise Unrouted(f"PgBouncer at {pooler} is not seen to follow the leader ({why})")
+        if len(leading) > 1:
+            # One that spreads reads over all members may have reached the leader by chance.
+            leading = set(filter(Settling(self._leads).holds, leading)) or leading
         return leading, foreign
 
     def _is_routed(self) -> bool:
@@ -100,20 +102,32 @@ class Routing(Rollout):
         require(not is_fixed, "the member beside it, which its clients can't leave")
         return server["recovers"] == "f"
 
-    def _leads_on(self, pooler: Pooler, leading: set[Route], foreign: set[Route]) -> bool:
+    def _is_direct(self, route: Route) -> bool:
+        """A member's own address does not follow the leader."""
+        with contextlib.suppress(Refusal, *UNREADABLE):
+            members = self._get("/cluster")["members"]
+            hosts = [one.get("host", "") for one in members if str(one.get("port")) == route.port]
+            return bool(aliases(*hosts) & aliases(route.host))
+        return False
+
+    def _leads_on(
+        self,
+        pooler: Pooler,
+        holds: Callable[[Route], bool],
+        leading: set[Route],
+        foreign: set[Route],
+    ) -> bool:
         """The routes are read again, since a callback may have rewritten them."""
-
-        def holds(route: Route) -> bool:
-            with contextlib.suppress(Refusal):
-                return all(self._leads(route) for _ in range(PROBES))
-            return False
-
         with contextlib.suppress(Refusal):
             console = self._consoles[pooler]
             # A process lists the fallback `*` only once a client has used it.
             tables = [routes or leading for routes in console.routes()]
-            good = set(filter(holds, set().union(*tables) - foreign))
+            listed = {route for routes in tables for route in routes}
+            good = set(filter(holds, listed - foreign))
             if len(good) < len(leading) or not all(routes & good for routes in tables):
+                return False
+            # A route for reads reaches the new leader too, until the balancer drops that.
+            if not all(map(self._is_direct, (leading & listed) - good)):
                 return False
             # PgBouncer keeps a name's former address for dns_max_ttl.
             stale = [
