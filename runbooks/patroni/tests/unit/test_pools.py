@@ -122,29 +122,45 @@ class RouteForReads(unittest.TestCase):
     WRITES, READS = Route("192.0.2.9", "5000", False), Route("192.0.2.9", "5001", False)
     POOLER = Pooler("", "pool", 6432)
 
-    def listing(self, *routes):
-        found = routing.Routing(None, 'a leader {"name": "a"}')
-        rows = [{"name": "db", "host": one.host, "port": one.port} for one in routes]
-        console = mock.Mock(show={"DATABASES": rows, "DNS_HOSTS": []}.get)
-        console.routes.return_value = [set(routes)]
+    def resumes(self, before, after, holds, leads=None):
+        """Of the routes `before`, the first reaches the leader. Of those `after`, `holds` does."""
+        found, console = routing.Routing(None, 'a leader {"name": "a"}'), mock.Mock()
         found._consoles = {self.POOLER: console}
         found._get = lambda path: {"members": [{"host": "192.0.2.1", "port": 5432}]}
-        return found
+        found._leads = leads or before[0].__eq__
+
+        def configure(routes):
+            rows = [
+                {"name": f"db{n}", "host": r.host, "port": r.port} for n, r in enumerate(routes)
+            ]
+            console.show = {"DATABASES": rows, "DNS_HOSTS": []}.get
+            console.routes.return_value = [set(routes)]
+
+        configure(before)
+        known = found._survey_routes(self.POOLER)
+        configure(after)
+        return found._leads_on(self.POOLER, holds.__eq__, known)
 
     def test_it_does_not_stand_in_for_the_route_for_writes(self):
-        found = self.listing(self.WRITES, self.READS)
-        self.assertFalse(found._leads_on(self.POOLER, self.READS.__eq__, {self.WRITES}, set()))
-        self.assertTrue(found._leads_on(self.POOLER, self.WRITES.__eq__, {self.WRITES}, set()))
+        routes = [self.WRITES, self.READS]
+        self.assertFalse(self.resumes(routes, routes, self.READS))
+        self.assertTrue(self.resumes(routes, routes, self.WRITES))
 
-    def test_a_callback_may_point_it_to_the_former_leader(self):
-        former, new = Route("192.0.2.1", "5432", False), Route("192.0.2.2", "5432", False)
-        found = self.listing(former, new)
-        self.assertTrue(found._leads_on(self.POOLER, new.__eq__, {former}, set()))
+    def test_a_callback_may_swap_the_two(self):
+        former, new = Route("198.51.100.1", "6000", False), Route("198.51.100.2", "6000", False)
+        self.assertTrue(self.resumes([former, new], [new, former], new))
+
+    def test_a_members_own_address_is_not_awaited(self):
+        routes = [Route("192.0.2.1", "5432", False), Route("192.0.2.2", "5432", False)]
+        self.assertTrue(self.resumes(routes, routes, routes[1]))
 
     def test_it_is_not_awaited_for_having_reached_the_leader_once(self):
-        found, turns = self.listing(self.WRITES, self.READS), itertools.cycle([True, False, False])
-        found._leads = lambda route: route == self.WRITES or next(turns)
-        self.assertEqual(found._survey_routes(self.POOLER), ({self.WRITES}, set()))
+        routes, turns = [self.WRITES, self.READS], itertools.cycle([True, False, False])
+
+        def leads(route):
+            return route == self.WRITES or next(turns)
+
+        self.assertTrue(self.resumes(routes, routes, self.WRITES, leads))
 
 
 class LostPgBouncer(unittest.TestCase):

@@ -61,7 +61,9 @@ class Pausing(Routing):
         names = ", ".join(map(str, self._poolers))
         text = f"PgBouncer at {names} holds its clients for at most {self._max_pause:.0f} s."
         own = {(m.get("host"), str(m.get("port"))) for m in self._get("/cluster")["members"]}
-        routes = {route for pooler in self._poolers for route in self._survey_routes(pooler)[0]}
+        routes = {
+            route for pooler in self._poolers for route in self._survey_routes(pooler).leading
+        }
         if fixed := sorted(str(r) for r in routes if (r.host, r.port) in own):
             text += f" It connects to {fixed[0]} itself: something must point it to a new leader."
         return f"{text} {beside}".strip()
@@ -164,7 +166,7 @@ class Pausing(Routing):
             holds = Settling(self._leads).holds
 
             def resume_when_routed(pooler: Pooler) -> None:
-                while timer.is_alive() and not self._leads_on(pooler, holds, *known[pooler]):
+                while timer.is_alive() and not self._leads_on(pooler, holds, known[pooler]):
                     time.sleep(0.05)
                 # Its clients need not wait for a slower one. `_resume` reports a failure.
                 with contextlib.suppress(Refusal):

@@ -6,10 +6,12 @@ import contextlib
 import time
 from collections.abc import Callable
 from functools import cached_property
+from typing import NamedTuple
 
 from reprise_patroni.access.console import Console
 from reprise_patroni.access.network import split_address
 from reprise_patroni.access.pgbouncer import Pooler, Route, poolers
+from reprise_patroni.access.psql import Row
 from reprise_patroni.documents import lookup
 from reprise_patroni.membership.voters import aliases, host_of
 from reprise_patroni.refusal import Refusal, require
@@ -20,6 +22,19 @@ from reprise_patroni.rollout.topology import Topology
 
 class Unrouted(Refusal):
     """Its clients do not reach the leader, so a pause would spare them nothing."""
+
+
+class Routes(NamedTuple):
+    """Those of one PgBouncer, before the leader changes."""
+
+    leading: set[Route]
+    # They don't lead to this cluster, as far as this member can tell.
+    foreign: set[Route]
+    databases: list[Row]
+
+    def unchanged(self, databases: list[Row]) -> list[Row]:
+        before = {(row["name"], row["host"], row["port"]) for row in self.databases}
+        return [row for row in databases if (row["name"], row["host"], row["port"]) in before]
 
 
 class Routing(Rollout):
@@ -58,9 +73,8 @@ class Routing(Rollout):
                 cluster.unrouted.update(dict.fromkeys(set(bare) - first, "any working PgBouncer"))
         return cluster
 
-    def _survey_routes(self, pooler: Pooler) -> tuple[set[Route], set[Route]]:
-        """Those that lead to the primary, of which there must be one; and those that don't lead to
-        this cluster, as far as this member can tell."""
+    def _survey_routes(self, pooler: Pooler) -> Routes:
+        """At least one must lead to the primary."""
         leading, foreign, reasons = set(), set(), []
         console = self._consoles[pooler]
         rows = (
@@ -82,7 +96,7 @@ class Routing(Rollout):
         if len(leading) > 1:
             # One that spreads reads over all members may have reached the leader by chance.
             leading = set(filter(Settling(self._leads).holds, leading)) or leading
-        return leading, foreign
+        return Routes(leading, foreign, rows)
 
     def _is_routed(self) -> bool:
         """Whether each PgBouncer that still answers reaches the leader."""
@@ -110,14 +124,9 @@ class Routing(Rollout):
             return bool(aliases(*hosts) & aliases(route.host))
         return False
 
-    def _leads_on(
-        self,
-        pooler: Pooler,
-        holds: Callable[[Route], bool],
-        leading: set[Route],
-        foreign: set[Route],
-    ) -> bool:
+    def _leads_on(self, pooler: Pooler, holds: Callable[[Route], bool], known: Routes) -> bool:
         """The routes are read again, since a callback may have rewritten them."""
+        leading, foreign = known.leading, known.foreign
         with contextlib.suppress(Refusal):
             console = self._consoles[pooler]
             # A process lists the fallback `*` only once a client has used it.
@@ -127,8 +136,10 @@ class Routing(Rollout):
             if len(good) < len(leading) or not all(routes & good for routes in tables):
                 return False
             # A route for reads reaches the new leader too, until the balancer drops that.
-            if not all(map(self._is_direct, (leading & listed) - good)):
-                return False
+            if behind := (leading & listed) - good:
+                kept = pooler.routes(known.unchanged(console.show("DATABASES")))
+                if not all(map(self._is_direct, behind & kept)):
+                    return False
             # PgBouncer keeps a name's former address for dns_max_ttl.
             stale = [
                 int(row["ttl"])

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from reprise_patroni.access.pgbouncer import Route
 from reprise_patroni.refusal import Refusal
 
-# Other clients take turns too. If they come at random, one series in 65,000 misses the former leader.
+# If other clients take turns at random, one series in 65,000 misses the former leader.
 PROBES = 16
 
 
