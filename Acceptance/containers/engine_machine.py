@@ -31,7 +31,7 @@ def run(*command, input="", timeout=PATIENCE, env=None):
 
 
 def program(name):
-    return shutil.which(name, path=PATH) or pytest.skip(f"needs {name}: .ci/packages test")
+    return shutil.which(name, path=PATH) or pytest.skip(f"needs {name}: .ci/packages test-all")
 
 
 class Machine:
