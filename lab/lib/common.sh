@@ -104,12 +104,23 @@ pause() {
   read -r -t "$1" -u "$LAB_PAUSE_FD" || true
 }
 
+# tell_progress LOG: says the log's newest line every 20 s, for as long as this command lives.
+tell_progress() {
+  exec 8>&- 9>&- >/dev/null
+  while pause 20 && kill -0 $$ 2>/dev/null; do
+    say "  still working: $(tail -n 1 "$1" | tr -cd '[:print:]' | cut -c 1-52)"
+  done
+}
+
 # quietly LOG COMMAND…: runs with all output in LOG; on failure shows its end.
 quietly() {
-  local log=$1 status=0
+  local log=$1 status=0 teller
   shift
   mkdir -p "$(dirname "$log")"
+  tell_progress "$log" &
+  teller=$!
   "$@" >"$log" 2>&1 </dev/null || status=$?
+  { kill -9 "$teller" && wait "$teller"; } 2>/dev/null || :
   if ((status != 0)); then
     printf '  the last lines of %s:\n' "$log" >&2
     tail -n 15 "$log" | sed 's/^/    /' >&2
