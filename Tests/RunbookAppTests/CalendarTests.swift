@@ -13,31 +13,32 @@ struct CalendarTests {
   }
 
   /// The first time is the start, and the others are due. All are in UTC.
+  /// Use past dates for other zones: updates of tzdata change the future.
   @Test(arguments: [
     (
       "30 2 * * *", "Europe/Paris",
-      "2027-03-27T00:00 2027-03-27T01:30 2027-03-28T01:00 2027-03-29T00:30"
+      "2021-03-27T00:00 2021-03-27T01:30 2021-03-28T01:00 2021-03-29T00:30"
     ),
     (
       "0,30 2,3 * * *", "Europe/Paris",
-      "2027-03-28T00:00 2027-03-28T01:00 2027-03-28T01:30 2027-03-29T00:00"
+      "2021-03-28T00:00 2021-03-28T01:00 2021-03-28T01:30 2021-03-29T00:00"
     ),
-    ("30 2 * * *", "Europe/Paris", "2027-10-30T12:00 2027-10-31T00:30 2027-11-01T01:30"),
+    ("30 2 * * *", "Europe/Paris", "2021-10-30T12:00 2021-10-31T00:30 2021-11-01T01:30"),
     (
       "30 * * * *", "Europe/Paris",
-      "2027-10-31T00:00 2027-10-31T00:30 2027-10-31T01:30 2027-10-31T02:30"
+      "2021-10-31T00:00 2021-10-31T00:30 2021-10-31T01:30 2021-10-31T02:30"
     ),
-    ("*/30 2 * * *", "Europe/Paris", "2027-03-27T12:00 2027-03-29T00:00"),
-    ("15 2 * * *", "Australia/Lord_Howe", "2027-10-02T00:00 2027-10-02T15:30 2027-10-03T15:15"),
-    ("0 0 * * sun", "America/Havana", "2027-03-10T00:00 2027-03-14T05:00 2027-03-21T04:00"),
-    ("0 0 13 * 5", "UTC", "2027-01-02T00:00 2027-01-08T00:00 2027-01-13T00:00 2027-01-15T00:00"),
-    ("0 0 */2 * FRI", "UTC", "2027-01-02T00:00 2027-01-15T00:00"),
-    ("0 0 29 feb *", "UTC", "2027-01-01T00:00 2028-02-29T00:00 2032-02-29T00:00"),
+    ("*/30 2 * * *", "Europe/Paris", "2021-03-27T12:00 2021-03-29T00:00"),
+    ("15 2 * * *", "Australia/Lord_Howe", "2021-10-02T00:00 2021-10-02T15:30 2021-10-03T15:15"),
+    ("0 0 * * sun", "America/Havana", "2021-03-10T00:00 2021-03-14T05:00 2021-03-21T04:00"),
+    ("0 0 13 * 5", "UTC", "2021-01-02T00:00 2021-01-08T00:00 2021-01-13T00:00 2021-01-15T00:00"),
+    ("0 0 */2 * FRI", "UTC", "2021-01-02T00:00 2021-01-15T00:00"),
+    ("0 0 29 feb *", "UTC", "2021-01-01T00:00 2024-02-29T00:00 2028-02-29T00:00"),
     (
       "0 0 * * sat-sun", "UTC",
-      "2027-01-01T00:00 2027-01-02T00:00 2027-01-03T00:00 2027-01-09T00:00"
+      "2021-01-01T00:00 2021-01-02T00:00 2021-01-03T00:00 2021-01-09T00:00"
     ),
-    ("@monthly", "Asia/Kathmandu", "2027-01-01T00:00 2027-01-31T18:15"),
+    ("@monthly", "Asia/Kathmandu", "2021-01-01T00:00 2021-01-31T18:15"),
   ])
   func dueTimes(text: String, name: String, times: String) throws {
     let (cron, zone) = (try #require(Cron(text)), try #require(Zone(named: name)))
@@ -47,14 +48,14 @@ struct CalendarTests {
         == all.dropFirst().map(\.rfc3339))
   }
 
-  /// After 2037 the files have only a rule.
+  /// After 2037 the files have only a rule. Both sides read the same file, so the rule may change.
   @Test(arguments: [
     "Europe/Paris", "Europe/Dublin", "America/Nuuk", "America/Santiago", "Africa/Cairo",
     "Australia/Lord_Howe", "Asia/Kolkata",
   ])
   func offsetsAreThoseOfTheCLibrary(name: String) throws {
     let zone = try #require(Zone(named: name))
-    let times = try ["2027", "2041"].flatMap { year in
+    let times = try ["2024", "2041"].flatMap { year in
       let start = try utc(year + "-01-01T00:00")
       return (0..<365 * 48).map { start + $0 * 1_800_000 }
     }
@@ -73,7 +74,7 @@ struct CalendarTests {
       (0..<file.count - 40).allSatisfy { Zone(name: "", file: Array(file.prefix($0))) == nil })
   }
 
-  /// 4 January 2027 is a Monday, and Paris is an hour ahead.
+  /// 4 January 2021 is a Monday, and Paris is an hour ahead.
   @Test(arguments: [
     (
       "window = Mon-Thu 22:00-04:00", "04T21:00 05T02:59 08T02:59",
@@ -81,17 +82,17 @@ struct CalendarTests {
     ),
     ("window = Sat-Mon\nwindow = 9:00-10:00", "02T00:00 04T22:59 06T08:00", "04T23:00 06T09:00"),
     (
-      "freeze = 2027-01-04 18:00 to 2027-01-05: move to the new hall", "04T16:59 05T23:00",
+      "freeze = 2021-01-04 18:00 to 2021-01-05: move to the new hall", "04T16:59 05T23:00",
       "04T17:00 05T22:59"
     ),
-    ("window = Mon, Tue\nfreeze = 2027-01-04", "04T23:00", "03T23:00 04T22:59"),
+    ("window = Mon, Tue\nfreeze = 2021-01-04", "04T23:00", "03T23:00 04T22:59"),
   ])
   func openAndClosed(rules: String, open: String, closed: String) throws {
     let environment = try Configuration(
       "[environment e]\ntime-zone = Europe/Paris\n" + rules, path: "/c"
     ).environments[0]
     let found = try (open + " " + closed).split(separator: " ").filter {
-      environment.blackout(at: try utc("2027-01-" + $0)) == nil
+      environment.blackout(at: try utc("2021-01-" + $0)) == nil
     }
     #expect(found.joined(separator: " ") == open)
   }

@@ -26,8 +26,8 @@ final class ScheduleYearTests {
     let schedule = try Configuration(
       "[schedule s]\nrunbook = a\ncron = 30 2 * * *\ntime-zone = Europe/Paris", path: "/c"
     ).schedules[0]
-    // 2027, in which summer time lasts from day 86, which has no 02:30, to day 303, which has two.
-    let newYear = Timestamp(milliseconds: 1_798_761_600_000)
+    // 2021, in which summer time lasted from day 86, which had no 02:30, to day 303, which had two.
+    let newYear = Timestamp(milliseconds: 1_609_459_200_000)
     let nights = (0..<365).map { day in
       newYear + (day * 1440 + (day == 86 ? 60 : (87...303).contains(day) ? 30 : 90)) * 60_000
     }
