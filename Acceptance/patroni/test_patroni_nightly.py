@@ -30,6 +30,8 @@ class Service:
 
     def __init__(self, cluster, directory):
         self.cluster = cluster
+        # It is about noon there, so the guide's own times are not due, and no hour is repeated.
+        self.zone = f"Etc/GMT{time.gmtime().tm_hour - 12:+}"
         program = shutil.copy(cluster.program, directory)
         run(ROOT / ".ci/add-runbooks", program, ROOT / "runbooks")
         run(ROOT / ".ci/release/package", program, directory / "package")
@@ -53,6 +55,7 @@ class Service:
             text = re.search(
                 r"```ini\n(.*?)```", (ROOT / f"docs/guide/{page}.md").read_text(), re.S
             )[1]
+            text = re.sub(r"time-zone = .*", f"time-zone = {self.zone}", text)
             self.shell("cat >>/etc/reprise/reprise.conf", input=text)
         assert "2 environments and 2 schedules" in self.shell(
             "runuser -l reprise -c 'reprise doctor'"
@@ -64,7 +67,7 @@ class Service:
     def night_falls(self, more=""):
         """Moves both schedules to a minute that is about to begin, and returns its time."""
         due = (int(time.time()) + 75) // 60 * 60
-        cron = self.shell(f"TZ=Europe/Paris date -d @{due} '+%M %H * * *'")
+        cron = self.shell(f"TZ={self.zone} date -d @{due} '+%M %H * * *'")
         self.shell(f"sed -i 's/^cron = .*/cron = {cron}{more}/' /etc/reprise/reprise.conf")
         seen = f"cat {HOME}/state/reprise.sqlite* | grep -aoE 'verify-[a-z-]+ settled {cron[:5]}' | sort -u"
         eventually(lambda: len(self.shell(seen).splitlines()) == 2)

@@ -144,10 +144,11 @@ struct ExampleTests {
   @Test(.timeLimit(.minutes(5)))
   func somebodyWhoLeavesIsLockedOut() async throws {
     let machines = try #require(Machines.current)
+    let expiryDay = Int(Date().timeIntervalSince1970) / 86_400 + 365
     try machines.on(
       "web-01",
       """
-      useradd --create-home --uid 54321 --expiredate 2030-01-01 leaver
+      useradd --create-home --uid 54321 --expiredate \(expiryDay) leaver
       install -d -o leaver -m 700 /home/leaver/.ssh
       install -o leaver -m 600 /dev/null /home/leaver/.ssh/authorized_keys
       install -o leaver -m 600 /dev/null /var/spool/cron/crontabs/leaver
@@ -158,13 +159,13 @@ struct ExampleTests {
       "getent shadow leaver | cut -d : -f 8; ls /home/leaver/.ssh /var/spool/cron/crontabs;"
       + " pgrep -cu leaver || true"
     let keys = "/home/leaver/.ssh:\nauthorized_keys\n\n/var/spool/cron/crontabs:\nleaver\n"
-    #expect(try machines.on("web-01", look) == "21915\n\(keys)1\n")
+    #expect(try machines.on("web-01", look) == "\(expiryDay)\n\(keys)1\n")
     try await machines.runKilled("offboard", "--input", "person=leaver", at: "▶ keys on web-01")
     #expect(
       try machines.on("web-01", look) == "1\n/home/leaver/.ssh:\n\n/var/spool/cron/crontabs:\n0\n"
     )
     try await machines.rollBack("offboard")
-    #expect(try machines.on("web-01", look) == "21915\n\(keys)0\n")
+    #expect(try machines.on("web-01", look) == "\(expiryDay)\n\(keys)0\n")
   }
 
   @Test(.timeLimit(.minutes(5)))
