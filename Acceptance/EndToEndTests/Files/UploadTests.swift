@@ -210,7 +210,7 @@ struct UploadTests {
 
   @Test(
     .timeLimit(.minutes(2)),
-    .enabled(if: geteuid() == 0, "mounting a small file system needs root"))
+    .enabled(if: Site.canMount, "needs to mount a tmpfs"))
   func aFullDiskIsNamedAndLeavesTheOldFile() async throws {
     try await Site.run(hosts: 1) { site in
       let mount = "\(site.directory)/marks/h1"
@@ -231,7 +231,7 @@ struct UploadTests {
 
   @Test(
     .timeLimit(.minutes(2)),
-    .enabled(if: geteuid() == 0, "mounting a small file system needs root"))
+    .enabled(if: Site.canMount, "needs to mount a tmpfs"))
   func aStateDirectoryWithoutRoomRefusesBeforeAnythingIsSent() async throws {
     try await Site.run(hosts: 1) { site in
       try prepare(site)

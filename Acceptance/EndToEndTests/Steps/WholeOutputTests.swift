@@ -61,7 +61,7 @@ struct WholeOutputTests {
 
   /// The engine can't write its journal any more, and leaves: what was printed stays. Here, where each word
   /// that it says on leaving arrives.
-  @Test(.enabled(if: getuid() == 0), .timeLimit(.minutes(2)))
+  @Test(.enabled(if: Site.canMount, "needs to mount a tmpfs"), .timeLimit(.minutes(2)))
   func isFetchedByAResumeAfterTheDiskOfTheJournalWasFull() async throws {
     let place = try Workplace()
     let state = place.directory + "/state"
@@ -87,7 +87,7 @@ struct WholeOutputTests {
   }
 
   /// The action leaves no room for what the code of the output prints.
-  @Test(.enabled(if: getuid() == 0), .timeLimit(.minutes(1)))
+  @Test(.enabled(if: Site.canMount, "needs to mount a tmpfs"), .timeLimit(.minutes(1)))
   func forWhichAHostHasNoRoomIsToldAsSuch() async throws {
     try await Site.run(hosts: 1) { site in
       try site.shell("mount -t tmpfs -o size=40m tmpfs '\(site.stateHome)'")

@@ -7,7 +7,9 @@ import Testing
 @testable import RunbookReport
 
 /// Breaks each layer between the engine and the user's code, under each form that reads an exit status.
-@Suite("A failure of the machinery is never an answer", .enabled(if: EndingTests.hasSudo))
+@Suite(
+  "A failure of the machinery is never an answer",
+  .enabled(if: EndingTests.hasSudo && TroubleTests.canMount, "needs sudo and a mount namespace"))
 struct BrokenLayerTests {
   struct Layer: Sendable, CustomTestStringConvertible {
     var testDescription: String

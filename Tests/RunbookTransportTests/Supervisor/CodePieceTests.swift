@@ -32,7 +32,9 @@ struct CodePieceTests {
   }
 
   /// Of each pair, one goes to the runner. The large ones make the link use its variables again.
-  @Test(.enabled(if: getuid() == 0, "needs root"), arguments: Flavour.allCases, [nil, "root"])
+  @Test(
+    .enabled(if: EndingTests.hasSudo, "needs root and sudo"), arguments: Flavour.allCases,
+    [nil, "root"])
   func arrivesWholeInEveryWrapper(_ flavour: Flavour, user: String?) async throws {
     try await Stand.run(flavour) { stand in
       let station = try await stand.connect(environment: ["LC_ALL": "C.UTF-8"])

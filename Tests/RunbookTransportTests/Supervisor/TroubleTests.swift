@@ -9,7 +9,7 @@ import Testing
 @Suite("Hosts in trouble")
 struct TroubleTests {
   @Test(
-    "a full disk at the claim: not started, and no trace of a start", .enabled(if: Self.isRoot),
+    "a full disk at the claim: not started, and no trace of a start", .enabled(if: Self.canMount),
     arguments: Flavour.allCases)
   func fullAtClaim(_ flavour: Flavour) async throws {
     try await Stand.run(flavour) { stand in
@@ -42,8 +42,8 @@ struct TroubleTests {
   }
 
   @Test(
-    "a disk that the action itself fills: status and output up to there", .enabled(if: Self.isRoot),
-    arguments: Flavour.allCases)
+    "a disk that the action itself fills: status and output up to there",
+    .enabled(if: Self.canMount), arguments: Flavour.allCases)
   func fullAtStatus(_ flavour: Flavour) async throws {
     try await Stand.run(flavour) { stand in
       try await Self.withFileSystem(stand, "size=300k") {
@@ -71,7 +71,7 @@ struct TroubleTests {
 
   @Test(
     "a disk that is full when a question is answered: verdicts stand, a value is none",
-    .enabled(if: Self.isRoot), arguments: Flavour.allCases)
+    .enabled(if: Self.canMount), arguments: Flavour.allCases)
   func fullAtAnswer(_ flavour: Flavour) async throws {
     try await Stand.run(flavour) { stand in
       try await Self.withFileSystem(stand, "size=200k") {
@@ -99,7 +99,7 @@ struct TroubleTests {
     }
   }
 
-  @Test("no inodes left", .enabled(if: Self.isRoot), arguments: Flavour.allCases)
+  @Test("no inodes left", .enabled(if: Self.canMount), arguments: Flavour.allCases)
   func noInodes(_ flavour: Flavour) async throws {
     try await Stand.run(flavour) { stand in
       try await Self.withFileSystem(stand, "size=10m,nr_inodes=60") {
@@ -233,6 +233,7 @@ struct TroubleTests {
   }
 
   static let isRoot = getuid() == 0
+  static let canMount = system("unshare --mount mount -t tmpfs none /tmp 2>/dev/null") == 0
   /// Root may not have them either: in a chroot, and in many containers.
   static let hasNamespaces = system("unshare --pid --fork --mount-proc true 2>/dev/null") == 0
 
