@@ -14,7 +14,7 @@ struct ReleasedInterfaceTests {
     let current = try await place.shell(
       "/usr/bin/python3 '\(fixtures)/interface.py' \"$reprise\" '\(tests)/../../runbooks'")
     try #require(current.status == 0, "\(current.text)")
-    for release in ["a3c996c", "f01997ac", "f26babda"] {
+    for release in ["a3c996c", "f01997ac", "f26babda", "febda717"] {
       let released = try String(contentsOfFile: "\(fixtures)/\(release).txt", encoding: .utf8)
         .split(separator: "\n")
       #expect(released.count > 1000)
@@ -27,7 +27,7 @@ struct ReleasedInterfaceTests {
   @Test(
     .enabled(
       if: system("git -C '\(Repository.root)' cat-file -e f01997ac 2>/dev/null") == 0,
-      "needs the git history"), arguments: ["f01997ac", "f26babda"])
+      "needs the git history"), arguments: ["f01997ac", "f26babda", "febda717"])
   func copiesOfTheReleasedRunbooksStillCompileAndPassTheirRehearsals(_ release: String) async throws
   {
     let result = try await Workplace().shell(
