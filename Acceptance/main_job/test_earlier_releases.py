@@ -1,0 +1,77 @@
+"""SQLite journals of earlier releases open, resume and roll back.
+
+Most stored runs work in a fixed directory that the end-to-end suites create and remove, so these
+tests only read them. They continue those that need no directory of their own.
+"""
+
+import gzip
+import json
+
+import pytest
+from saved_state import FIXTURES
+
+JOURNALS = sorted(str(file.relative_to(FIXTURES)) for file in FIXTURES.rglob("*.sqlite"))
+
+
+def load(desk, journal):
+    content = (FIXTURES / journal).read_bytes()
+    file = desk.directory / "state/reprise.sqlite"
+    file.parent.mkdir(mode=0o700)
+    file.write_bytes(gzip.decompress(content) if journal.endswith(".gz") else content)
+
+
+def restore_supervisor_directory(desk, run):
+    """The run left it on its machine, and would take a machine without it for reinstalled."""
+    events = desk.json("history", run, "--events")
+    greeting = [event for event in events if event["event"] == "hostGreeted"][-1]
+    directory = desk.directory / "supervisor/reprise" / greeting["run"] / "local"
+    directory.mkdir(parents=True)
+    (directory / "id").write_text(greeting["directoryID"] + ".\n")
+
+
+@pytest.mark.parametrize("journal", JOURNALS)
+def test_every_run_opens(desk, journal):
+    load(desk, journal)
+    runs = desk.json("runs")
+    assert runs
+    for run in runs:
+        # A report replays the events against the stored plan, and verifies their hashes.
+        report = json.loads(desk.reprise("report", run["run"], "--format=json"))
+        assert report["state"] == run["state"]
+        assert report["chainHead"]
+
+
+def test_the_first_release_keeps_its_history_and_output(desk):
+    load(desk, "a3c996c.sqlite")
+    attempts = desk.history("attempt", "step", "exitStatus", run="undone")
+    assert attempts == [("first", 0), ("kept", 0), ("second", 3)]
+    assert desk.output("prepare", run="stored") == {
+        "output": "prepared told\n",
+        "error": "on the other stream\n",
+    }
+
+
+def test_a_run_resumes_with_its_stored_answers(desk):
+    load(desk, "loop/1.1.0.sqlite")
+    restore_supervisor_directory(desk, "loop")
+    desk.reprise("resume", "loop", status=75)
+    desk.reprise("resume", "loop", "--answer=count=2")
+    assert desk.output(run="loop") == {"output": "a b\nc\nh1\nCHG-1 2\n"}
+    assert desk.state() == "succeeded"
+
+
+def test_a_run_rolls_back_by_its_stored_plan(desk):
+    load(desk, "loop/1.1.0.sqlite")
+    restore_supervisor_directory(desk, "loop")
+    desk.reprise("rollback", "loop", "--past-point-of-no-return", "--yes")
+    undone = desk.history("rollback", "step", "items", "exitStatus", run="loop")
+    assert undone == [("each", ["c"], 0), ("each", ["a b"], 0)]
+    assert desk.state() == "rolledBack"
+
+
+def test_a_run_with_a_snapshot_repeats_nothing(desk):
+    load(desk, "long/1.1.0.sqlite.gz")
+    restore_supervisor_directory(desk, "long")
+    events = desk.json("resume", "long", "--approve=last")
+    assert "attemptStarted" not in {event["event"] for event in events}
+    assert desk.state() == "succeeded"
