@@ -4,10 +4,8 @@ import RunbookLanguage
 
 /// Commands that somebody typed, as `fc`, `history` or a file lists them.
 struct CommandList {
-  /// The most commands accepted. Nobody would read a longer runbook.
-  static let limit: Int = 200
   static let tooMany: CommandError = .usage(
-    "too many commands for a runbook: the limit is \(limit)",
+    "too many commands for a runbook: the limit is \(Limits.draftCommands)",
     help: "use fewer, such as the last 20: `fc -ln -20 | reprise new NAME --from -`")
 
   let format: HistoryFormat
@@ -21,7 +19,7 @@ struct CommandList {
   ///
   /// - Parameter shell: the name of the shell that printed the list, if known.
   init(_ file: SourceFile, shell: String?) throws(CommandError) {
-    guard file.bytes.count <= 1 << 20 else { throw Self.tooMany }
+    guard file.bytes.count <= Limits.draftHistoryBytes else { throw Self.tooMany }
     let lines = SavedText.normalized(HistoryFormat.unmetafied(file.bytes) ?? file.bytes)
       .split(separator: 0x0A, omittingEmptySubsequences: false)
       .map { String(decoding: $0, as: UTF8.self) }
@@ -38,7 +36,7 @@ struct CommandList {
           help: "remove the lines before the first prompt, or remove all prompts")
       }
       add(Self.withPlainSpaces(Self.trimmed(entry)), shell: shell)
-      if commands.count > Self.limit { throw Self.tooMany }
+      if commands.count > Limits.draftCommands { throw Self.tooMany }
     }
   }
 

@@ -190,7 +190,7 @@ package struct NewRunbook {
   private func asked(_ person: inout Questions?) -> [String]? {
     var commands: [String] = []
     var question = "What should it do? Type a command."
-    while commands.count < CommandList.limit, let command = person?.ask(question) {
+    while commands.count < Limits.draftCommands, let command = person?.ask(question) {
       commands.append(command)
       question = "Next command? Enter to finish."
     }

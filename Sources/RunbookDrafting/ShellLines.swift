@@ -1,10 +1,9 @@
 import RunbookApp
+import RunbookCore
 import RunbookSystem
 
 /// Finds where commands end, by asking `bash -n`, which executes nothing.
 enum ShellLines {
-  /// The most lines in one command.
-  private static let lineLimit: Int = 100
   /// Each question may start a process.
   private static let questionLimit: Int = 2_000
 
@@ -18,7 +17,7 @@ enum ShellLines {
       var rest = lines
       while isOpen(command), !ZshListing.hasLineBreak(line) {
         questions += 1
-        guard let more = rest.popFirst(), lines.count - rest.count < lineLimit else {
+        guard let more = rest.popFirst(), lines.count - rest.count < Limits.draftBlockLines else {
           // An unbalanced quote is a typo. The body of a block must not become commands.
           if startsBlock(line) { throw unterminated(at: lines.startIndex) }
           (command, rest) = (line, lines)
@@ -56,7 +55,7 @@ enum ShellLines {
 
   private static func unterminated(at line: Int) -> CommandError {
     .usage(
-      "the here-document or block in line \(line) does not end within \(lineLimit) lines",
+      "the here-document or block in line \(line) does not end within \(Limits.draftBlockLines) lines",
       help: "complete or remove it; commands must be in the syntax of bash, not fish")
   }
 }

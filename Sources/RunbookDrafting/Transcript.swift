@@ -37,7 +37,7 @@ enum Transcript {
         lines.removeFirst()
       }
       commands.append(command)
-      if commands.count > CommandList.limit { throw CommandList.tooMany }
+      if commands.count > Limits.draftCommands { throw CommandList.tooMany }
     }
     return commands
   }

@@ -17,7 +17,7 @@ enum ClockProbe {
     let probe = Exchange.Probe(
       stage: .require, index: Survey.clock.rawValue,
       script: Exchange.Script(text: script(isPatient: hasStash)),
-      limit: ExchangeBuilder.defaultLimit)
+      limit: Limits.checkMilliseconds)
     return [.probe(probe)]
   }
 

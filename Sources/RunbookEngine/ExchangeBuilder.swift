@@ -4,10 +4,6 @@ import RunbookCore
 package struct ExchangeBuilder {
   package var state: RunState
   package var vault: SecretVault
-  /// Milliseconds after which a check without `within`, or an `output from`, is ended.
-  static let defaultLimit = 60_000
-  /// As long as the checksum of a very large file may take.
-  static let checksumLimit = 1_800_000
 
   package init(_ state: RunState, _ vault: SecretVault) {
     self.state = state
@@ -99,7 +95,8 @@ package struct ExchangeBuilder {
       .probe(
         Exchange.Probe(
           stage: .unless, index: step.unless.count, script: difference.given(listing),
-          limit: step.action?.transfer != nil ? Self.checksumLimit : Self.defaultLimit)))
+          limit: step.action?.transfer != nil
+            ? Limits.checksumMilliseconds : Limits.checkMilliseconds)))
     var exchange = exchange(key, items, id, step, attempt: 1)
     exchange.environment["reprise_context"] = String(FileDifference.context(vault.redactor))
     if let localText { exchange.environment["reprise_content"] = localText }
@@ -128,7 +125,7 @@ package struct ExchangeBuilder {
     let items = probes(.require, step.requires, id, step) + probes(.unless, step.unless, id, step)
     let isWanted = Exchange.Probe(
       stage: .require, index: step.guardPosition, script: script(for: transfer.isNeeded, id, step).given(listing),
-      limit: Self.checksumLimit)
+      limit: Limits.checksumMilliseconds)
     return exchange(
       key, items + [.probe(isWanted)], id, step, attempt: 1)
   }
@@ -157,7 +154,7 @@ package struct ExchangeBuilder {
         .probe(
           Exchange.Probe(
             stage: .require, index: 0, script: ActionScript.lock(isRelease: isRelease),
-            limit: Self.defaultLimit))
+            limit: Limits.checkMilliseconds))
       ],
       environment: [
         "reprise_locks": state.lockNames(on: host).joined(separator: "\n"),
@@ -236,7 +233,8 @@ package struct ExchangeBuilder {
       return output.source.map {
         .probe(
           Exchange.Probe(
-            stage: .output, index: position, script: script($0, id, step), limit: Self.defaultLimit)
+            stage: .output, index: position, script: script($0, id, step),
+            limit: Limits.checkMilliseconds)
         )
       }
     }
@@ -248,10 +246,10 @@ package struct ExchangeBuilder {
   ) -> [Exchange.Item] {
     checks.enumerated().compactMap { position, check in
       guard isWanted(check), check.isAskedOnHost else { return nil }
-      var limit = state.amount(check.within, environment: step.environment) ?? Self.defaultLimit
+      var limit = state.amount(check.within, environment: step.environment) ?? Limits.checkMilliseconds
       // With `for`, keep each probe short: one that takes minutes does not show that the check
       // held throughout.
-      if check.length != nil { limit = min(limit, Self.defaultLimit) }
+      if check.length != nil { limit = min(limit, Limits.checkMilliseconds) }
       var probe = Exchange.Probe(
         stage: stage, index: position, script: Exchange.Script(text: ""),
         isNegated: check.isNegated, limit: limit)
@@ -366,22 +364,18 @@ extension ExchangeBuilder {
 }
 
 extension Exchange {
-  /// A process's environment takes 128 KiB for one string (Linux), and about a megabyte in all.
-  private static let longestValue = 96 << 10
-  private static let mostValues = 1 << 20
-
   /// Drops variables that no code mentions, longest first, until the environment fits. Otherwise one large
   /// unused output would keep all later steps from starting.
   fileprivate mutating func dropUnreadValues() {
     var total = environment.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count + 2 }
     guard
-      total > Self.mostValues
-        || environment.values.contains(where: { $0.utf8.count > Self.longestValue })
+      total > Limits.environmentBytes
+        || environment.values.contains(where: { $0.utf8.count > Limits.valueBytes })
     else { return }
     let words = scripts.reduce(into: Set<String>()) { $0.formUnion(SecretFlow.words(of: $1.text)) }
     for (name, value) in environment.sorted(by: { $0.value.utf8.count > $1.value.utf8.count }) {
       let length = value.utf8.count
-      guard length > Self.longestValue || total > Self.mostValues else { return }
+      guard length > Limits.valueBytes || total > Limits.environmentBytes else { return }
       if words.contains(name) { continue }
       environment[name] = nil
       total -= name.utf8.count + length + 2

@@ -13,7 +13,8 @@ extension ExchangeBuilder {
 
   /// The exchange that checks whether a task's files are still as its action left them.
   func comparison(of id: TaskID, key: String, now: Timestamp) -> Exchange? {
-    var exchange = RollbackBuilder(of: id, self)?.exchange(key, limit: Self.checksumLimit) {
+    var exchange = RollbackBuilder(of: id, self)?.exchange(key, limit: Limits.checksumMilliseconds)
+    {
       $0.compare
     }
     exchange?.environment.merge(LaterWork(after: id, in: state, now: now).variables) { $1 }
@@ -30,7 +31,7 @@ extension ExchangeBuilder {
       .probe(
         Exchange.Probe(
           stage: .require, index: Survey.pendingApply.rawValue, script: script,
-          limit: Self.defaultLimit))
+          limit: Limits.checkMilliseconds))
     ]
   }
 
@@ -60,7 +61,7 @@ extension ExchangeBuilder {
       .probe(
         Exchange.Probe(
           stage: .require, index: step.guardPosition, script: script(for: $0, id, step),
-          limit: Self.checksumLimit))
+          limit: Limits.checksumMilliseconds))
     }
   }
 }

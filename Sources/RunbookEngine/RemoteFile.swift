@@ -27,15 +27,13 @@ package actor RemoteFile {
     self.connect = connect
   }
 
-  private static let mostMatches: Int = 1000
-
   /// The names of the files that the last part of the path matches. Each is safe as the name of a local file.
   func matches() async throws(DownloadProblem) -> [String] {
     let bytes = try await output(of: "reprise_list_sources", limit: 16 << 20)
     let names = bytes.split(separator: UInt8(ascii: "/"))
-    guard (1...Self.mostMatches).contains(names.count) else {
+    guard (1...Limits.downloadMatches).contains(names.count) else {
       throw .failed(
-        "the pattern matches \(names.count) files; the limit is \(Self.mostMatches): pack them with tar"
+        "the pattern matches \(names.count) files; the limit is \(Limits.downloadMatches): pack them with tar"
       )
     }
     return try names.map { (bytes) throws(DownloadProblem) in
@@ -87,7 +85,7 @@ package actor RemoteFile {
     // An earlier engine may have left claims in the same directory.
     exchange.key = "d" + String(UInt64.random(in: .min ... .max), radix: 36)
     exchange.items = template.scripts.map { .action(.init(text: $0.text + call), timeout: nil) }
-    let deadline = host.clock.now() + ExchangeBuilder.checksumLimit
+    let deadline = host.clock.now() + Limits.checksumMilliseconds
     let timer = Task {
       while host.clock.now() < deadline, !Task.isCancelled {
         await host.clock.sleep(until: deadline)

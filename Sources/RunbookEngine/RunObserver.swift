@@ -48,7 +48,7 @@ package struct DriveOptions: Sendable {
   /// Milliseconds until an unreachable host stops the run.
   package var reconnectFor = 300_000
   /// The most bytes to journal per stream of an attempt: half from its head, the rest from its tail.
-  package var outputLimit = 64 << 20
+  package var outputLimit = Limits.storedOutputBytes
   /// A `confirm` is answered with yes by this person.
   package var confirmsAll: String?
   package var answers: [PresetAnswer] = []

@@ -41,7 +41,7 @@ enum SnapshotRows {
       WHERE snapshot.run = ? AND part = 0
       """, run
     ) { (try $0.count(0), $0.bytes(1), $0.bytes(2), try $0.count(3) * partSize) }
-    guard let first, first.size <= RunState.mostSnapshotBytes else { return nil }
+    guard let first, first.size <= Limits.snapshotBytes else { return nil }
     var body: [UInt8] = []
     body.reserveCapacity(first.size)
     try db.forEach("SELECT body FROM snapshot WHERE run = ? ORDER BY part", run) { row in

@@ -7,9 +7,6 @@ import RunbookEngine
 /// Its digest is that of a line `KIND/MODE/SIZE/NAME` for each entry, parents first, an empty line, and the contents.
 /// It covers no timestamps or owners, so a resume from another checkout gets the same one. Stored runs have it pinned.
 struct LocalDirectory {
-  /// A host answers with one byte for each, and an answer has at most 64 KiB.
-  private static let entryLimit: Int = 50_000
-
   private let root: String
   private var index: [UInt8] = []
   private var entries: [DirectoryListing.Entry] = []
@@ -49,9 +46,9 @@ struct LocalDirectory {
 
   private mutating func add(_ name: String, parent: Int) throws(LocalFileProblem) {
     let path = root + name
-    guard entries.count <= Self.entryLimit else {
+    guard entries.count <= Limits.uploadEntries else {
       throw LocalFileProblem(
-        path: root, reason: "it has more than \(Self.entryLimit) entries; upload a tar file")
+        path: root, reason: "it has more than \(Limits.uploadEntries) entries; upload a tar file")
     }
     guard !name.utf8.contains(10) else {
       throw LocalFileProblem(path: path, reason: "its name contains a line break")
@@ -96,7 +93,7 @@ struct LocalDirectory {
     guard let directory = opendir(path) else { throw LocalFileReading.problem(path) }
     defer { closedir(directory) }
     var names: [String] = []
-    while names.count <= entryLimit, let entry = readdir(directory) {
+    while names.count <= Limits.uploadEntries, let entry = readdir(directory) {
       let name = withUnsafeBytes(of: &entry.pointee.d_name) {
         String(validating: $0.prefix { $0 != 0 }, as: UTF8.self)
       }

@@ -5,8 +5,6 @@ import RunbookEngine
 extension LocalFileReading {
   /// Bytes per request. The host holds as many in its state directory.
   private static let block: Int = 4 << 20
-  /// The most that is read in one request from a file that changes between two.
-  private static let largestSnapshot: Int = 16 << 20
 
   package func download(_ source: RemoteFile, to path: String) async throws(DownloadProblem)
     -> FileDigest
@@ -26,9 +24,9 @@ extension LocalFileReading {
       try await Self.offPool { () throws(DownloadProblem) in try part.install() }
       return wanted
     }
-    if wanted.size < Self.largestSnapshot,
-      case let bytes = try await source.read(at: 0, count: Self.largestSnapshot),
-      bytes.count < Self.largestSnapshot
+    if wanted.size < Limits.changingFileBytes,
+      case let bytes = try await source.read(at: 0, count: Limits.changingFileBytes),
+      bytes.count < Limits.changingFileBytes
     {
       try await Self.offPool { () throws(DownloadProblem) in
         try part.keep(0, of: bytes.count)

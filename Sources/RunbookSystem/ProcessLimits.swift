@@ -1,5 +1,6 @@
 import CSpawn
 import Glibc
+import RunbookCore
 import Synchronization
 
 /// The resource limits that this process changes for itself.
@@ -32,7 +33,9 @@ package enum ProcessLimits {
   }
 
   /// How many connections may be made at the same time: each needs some more files for a moment.
-  package static var connectors: Int { min(128, max(1, mostFiles / 64)) }
+  package static var connectors: Int {
+    min(Limits.logins, max(1, mostFiles / Limits.descriptorsPerLogin))
+  }
 
   /// An error message if too few descriptors are left for another connection. The last ones are reserved for
   /// the engine: the runtime aborts if it can't get one to set a timer or inspect its threads.

@@ -1,4 +1,5 @@
 import Glibc
+import RunbookCore
 import Synchronization
 
 /// Runs a local program to completion, with a timeout, and captures its output. Blocks the calling thread.
@@ -16,9 +17,6 @@ package struct Program {
   package var exitStatus: Int32
   package var output: [UInt8]
   package var errors: String
-
-  /// Bytes of output after which the program is ended as a failure.
-  private static let outputLimit = 64 << 20
 
   package var lines: [Substring] {
     String(decoding: output, as: UTF8.self).split(separator: "\n")
@@ -75,10 +73,10 @@ package struct Program {
       }
       let count = poll(&entries, 2, min(deadline.milliseconds, 100))
       if count < 0 && errno == EINTR || count == 0 && !deadline.hasPassed { continue }
-      if count <= 0 || text[0].count + text[1].count > outputLimit {
+      if count <= 0 || text[0].count + text[1].count > Limits.programOutputBytes {
         child.killAndReap()
         if count <= 0 { throw .late }
-        throw .reason("\(program) prints more than \(outputLimit >> 20) MiB")
+        throw .reason("\(program) prints more than \(Limits.programOutputBytes >> 20) MiB")
       }
       for index in 0..<2 where entries[index].revents != 0 {
         if let bytes = readAvailable(open[index]) {

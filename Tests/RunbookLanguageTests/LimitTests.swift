@@ -50,7 +50,7 @@ import Testing
   @Test func mistakesAreBounded() {
     let text =
       "runbook r {\n" + String(repeating: "  stepp a { chek `true` }\n", count: 5_000) + "}"
-    #expect(codes(text).count == DiagnosticList.limit)
+    #expect(codes(text).count == Limits.diagnostics)
   }
 
   @Test func longChainsOfAfterAreNoStackOverflow() {

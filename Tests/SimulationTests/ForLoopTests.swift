@@ -93,7 +93,7 @@ struct ForLoopTests {
   }
 
   @Test func aListPastTheLimitIsRefusedBeforeItsFirstItem() async throws {
-    let words = String(repeating: " a", count: ListText.itemLimit + 1)
+    let words = String(repeating: " a", count: Limits.listItems + 1)
     let run = try hosts.simulate(
       "step find { output names: list from `echo\(words)` } for x in names { \(Self.work) }")
     #expect(try await run.drive() == .ended(.failed))

@@ -11,10 +11,10 @@ package struct InputFile {
   package init(_ file: SourceFile) throws(CommandError) {
     path = file.name
     let bytes = file.normalized.bytes
-    guard bytes.count <= 1 << 20, !bytes.contains(0),
+    guard bytes.count <= Limits.inputFileBytes, !bytes.contains(0),
       let text = String(validating: bytes, as: UTF8.self)
     else {
-      throw problem("it is not text, or is larger than 1 MiB")
+      throw problem("it is not text, or is larger than \(Limits.inputFileBytes >> 20) MiB")
     }
     if SavedText.trimmed(text).hasPrefix("{") {
       guard case .object(let members)? = try? JSONReader.parse(bytes) else {

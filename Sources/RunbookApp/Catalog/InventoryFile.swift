@@ -13,8 +13,6 @@ struct InventoryFile {
   let declaration: InventoryDeclaration
   let sources: [SourceFile]
 
-  private static let timeoutSeconds: Int = 120
-
   /// - Parameter runsAnsible: false for commands that execute nothing. Ansible runs inventory
   ///   scripts and plugins.
   func read(runsAnsible: Bool) throws(CommandError) -> Reading {
@@ -70,11 +68,11 @@ struct InventoryFile {
       ]
     let program: Program
     do throws(Program.Failure) {
-      program = try Program.run("env", command, seconds: Self.timeoutSeconds)
+      program = try Program.run("env", command, seconds: Limits.inventorySeconds)
     } catch {
       switch error {
       case .notInstalled: return withoutAnsible("can't be started")
-      case .late: return failure("timed out after \(Self.timeoutSeconds) s")
+      case .late: return failure("timed out after \(Limits.inventorySeconds) s")
       case .reason(let reason): return failure("failed: " + reason)
       }
     }

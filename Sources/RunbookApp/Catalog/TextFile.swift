@@ -5,9 +5,6 @@ import RunbookLanguage
 
 /// Reads and writes text files: runbooks, parts, inventories. A `reprise:` path names an embedded file.
 package enum TextFile {
-  /// The size limit. No hand-written file is larger, and it stops the reading of an endless device.
-  private static let limit = 64 << 20
-
   /// - Parameters:
   ///   - isTyped: false for a path from a runbook, which may be untrusted. Pipes and devices are
   ///     then refused.
@@ -44,8 +41,8 @@ package enum TextFile {
       guard count >= 0 else { throw unreadable(path, errno) }
       if count == 0 { return bytes }
       bytes += buffer[..<count]
-      guard bytes.count <= limit else {
-        throw LocalFileProblem(path: path, reason: "it is larger than 64 MiB")
+      guard bytes.count <= Limits.textFileBytes else {
+        throw LocalFileProblem(path: path, reason: "it is larger than \(Limits.textFileBytes >> 20) MiB")
       }
     }
   }

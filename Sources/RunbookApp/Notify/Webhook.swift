@@ -23,7 +23,7 @@ struct Webhook: Sendable {
     let whole = message.json(for: service)
     let outcome = post(whole)
     guard outcome.status == 413 else { return outcome }
-    let short = message.json(for: service, limit: ChatMessage.shortLimit)
+    let short = message.json(for: service, limit: Limits.shortChatBytes)
     return short == whole ? outcome : post(short)
   }
 

@@ -7,8 +7,6 @@ struct WebhookResponse: Sendable {
   /// The `Retry-After` header in milliseconds, at most an hour.
   let retryAfter: Int?
 
-  private static let longestWait: Double = 3600
-
   var isAccepted: Bool { (200..<300).contains(status) }
 
   /// Sending the same message again would get the same response. Redirects are not followed.
@@ -37,7 +35,7 @@ struct WebhookResponse: Sendable {
         ? Double(text) : Self.seconds(ofDate: text).map { $0 - sent }
     }
     self.status = status
-    retryAfter = wait.map { Int(min(max($0, 0), Self.longestWait) * 1000) }
+    retryAfter = wait.map { Int(min(max($0, 0), Double(Limits.retryAfterSeconds)) * 1000) }
   }
 
   /// Reads the three formats of RFC 9110: `Sun, 06 Nov 1994 08:49:37 GMT`,

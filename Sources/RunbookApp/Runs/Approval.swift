@@ -16,8 +16,6 @@ package struct Approval: Sendable {
     case pending(process: Int)
   }
 
-  package static let longestComment: Int = 1000
-
   private let question: Instance
   /// The mark of the question as the person saw it; nil accepts any.
   private let mark: String?

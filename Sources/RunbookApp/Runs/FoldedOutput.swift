@@ -25,8 +25,6 @@ import RunbookSystem
     let incompleteHost: String?
   }
 
-  private static let shownBytes: Int = 32 << 10
-
   private var results: [Result] = []
   private var hosts: [Result: [String]] = [:]
   private let run: String
@@ -93,8 +91,8 @@ import RunbookSystem
         if case .bytes(let bytes, _) = piece { pending += bytes } else { printed.isCut = true }
       }
       (position, isOver) = (pieces.last?.end ?? position, pieces.isEmpty)
-      while pending.count >= (isOver ? 1 : Self.shownBytes) {
-        let block = Array(pending.prefix(Self.shownBytes))
+      while pending.count >= (isOver ? 1 : Limits.execStreamBytes) {
+        let block = Array(pending.prefix(Limits.execStreamBytes))
         pending = pending.dropFirst(block.count)
         if printed.head.isEmpty {
           printed.head = block

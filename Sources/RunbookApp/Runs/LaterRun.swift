@@ -9,8 +9,6 @@ package struct LaterRun: Sendable {
   package let locks: [String]
   package let files: [String]
 
-  private static let most: Int = 20
-
   /// The newest of those whose changes are still in place. A run that holds one of the locks now keeps the rollback
   /// from starting anyway, so then there are none.
   @MainActor package static func all(after old: RunState, in store: any RunStore)
@@ -25,7 +23,7 @@ package struct LaterRun: Sendable {
     var found: [LaterRun] = []
     for run in try await store.runs(limit: Int(Int32.max))
     where run.id != old.runID && run.lastEvent >= since {
-      if found.count == most { break }
+      if found.count == Limits.laterRuns { break }
       guard !run.needsNewerVersion else {
         if run.identity == old.identity {
           found.append(

@@ -47,7 +47,7 @@ import RunbookSystem
       let words = (comment ?? "").split(whereSeparator: \.isWhitespace).joined(separator: " ")
       self.task = task
       self.isYes = isYes
-      self.comment = words.isEmpty ? nil : String(words.prefix(Approval.longestComment))
+      self.comment = words.isEmpty ? nil : String(words.prefix(Limits.commentCharacters))
       self.value = value
       self.resumes = resumes
     }

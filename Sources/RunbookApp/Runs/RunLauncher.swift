@@ -70,8 +70,6 @@ import RunbookSystem
   private var starting: [[String]: DetachedProgram] = [:]
   private var previews: Int = 0
 
-  private static let mostPreviews: Int = 4
-
   /// - Parameters:
   ///   - hostFlags: the command-line options for connecting to hosts.
   ///   - inventory: replaces the inventory that a runbook declares.
@@ -179,8 +177,8 @@ import RunbookSystem
   private func preview(
     _ arguments: [String], asJSON: Bool, record: String, environment: [String: String]
   ) async throws -> Program {
-    guard previews < Self.mostPreviews else {
-      throw Refusal(kind: .busy, reason: "\(Self.mostPreviews) previews are already running.")
+    guard previews < Limits.previews else {
+      throw Refusal(kind: .busy, reason: "\(Limits.previews) previews are already running.")
     }
     // A preview runs checks on the hosts, and leaves no run.
     if let problem = previewLog.append(record) {
@@ -191,7 +189,8 @@ import RunbookSystem
     let (program, words) = (executable, arguments + [asJSON ? "--json" : "--color=always"])
     return try await blocking { () -> Result<Program, Refusal> in
       do throws(Program.Failure) {
-        return .success(try Program.run(program, words, environment: environment, seconds: 120))
+        return .success(
+          try Program.run(program, words, environment: environment, seconds: Limits.previewSeconds))
       } catch {
         if case .reason(let reason) = error { return .failure(Refusal(reason: reason)) }
         return .failure(

@@ -8,7 +8,6 @@ import RunbookSystem
 package struct HandedSecrets: Sendable {
   package static let none: HandedSecrets = HandedSecrets(values: [:])
   private static let variable: String = "REPRISE_PROMPTED"
-  private static let longest: Int = 8192
 
   /// What the server has handed to this process. Read it at the start: that keeps child processes from inheriting it.
   package static let received: HandedSecrets = {
@@ -37,9 +36,12 @@ extension HandedSecrets {
       throw RunLauncher.Refusal(
         kind: .invalid, reason: "\(plan.name) has no `from prompt` secret `\(other.prefix(64))`.")
     }
-    guard given.values.allSatisfy({ $0.utf8.count <= Self.longest && !$0.utf8.contains(0) }) else {
+    guard
+      given.values.allSatisfy({ $0.utf8.count <= Limits.handedSecretBytes && !$0.utf8.contains(0) })
+    else {
       throw RunLauncher.Refusal(
-        kind: .invalid, reason: "A secret may have \(Self.longest) bytes, and no NUL character.")
+        kind: .invalid,
+        reason: "A secret may have \(Limits.handedSecretBytes) bytes, and no NUL character.")
     }
     self.init(values: given.filter { !$0.value.isEmpty })
   }

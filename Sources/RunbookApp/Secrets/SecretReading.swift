@@ -15,7 +15,7 @@ package struct SecretReading: SecretReader {
     Terminal.environment("REPRISE_SECRET_SECONDS").flatMap { Int($0) }.map {
       min(max($0, 1), 86_400)
     }
-    ?? 60
+    ?? Limits.secretCommandSeconds
 
   /// The base for relative file paths: the runbook's directory.
   package let directory: String

@@ -14,7 +14,6 @@ package enum SudoLogin {
   static let variable: String = "REPRISE_SUDO_PASSWORD"
   static let passwords: SudoPasswords = SudoPasswords()
 
-  private static let longest: Int = 255
   @MainActor private static var typed: [UInt8]?
 
   /// Gives the password to the run's hosts that have none yet. Reads nothing unless a step has `as`.
@@ -45,9 +44,11 @@ package enum SudoLogin {
     } else {
       return
     }
-    guard (1...longest).contains(password.count), Set(password).isDisjoint(with: [0, 10, 13])
+    guard (1...Limits.sudoPasswordBytes).contains(password.count),
+      Set(password).isDisjoint(with: [0, 10, 13])
     else {
-      throw problem("it must be one line of 1 to \(longest) bytes", "supply only the password")
+      throw problem(
+        "it must be one line of 1 to \(Limits.sudoPasswordBytes) bytes", "supply only the password")
     }
     let busy = hostsRunningSudo(state)
     for host in hosts { passwords.set(password, for: host, isInUse: busy.contains(host.target)) }

@@ -195,15 +195,12 @@ package struct HostState: Codable, Hashable, Sendable {
   /// As reported in the last handshake.
   package var freeBytes: Int?
 
-  /// With less free space only rollbacks start: a status or output that can't be written would be lost.
-  private static let leastFree = 1 << 20
-
   package init() {}
 
   /// The error message, with remedy, if the host has too little free space.
   package var lackOfSpace: String? {
-    guard let freeBytes, freeBytes < Self.leastFree else { return nil }
+    guard let freeBytes, freeBytes < Limits.leastFreeBytes else { return nil }
     return "only \(freeBytes >> 10) KiB are free where its state is kept ($XDG_STATE_HOME or "
-      + "~/.local/state): free up at least \(Self.leastFree >> 20) MiB"
+      + "~/.local/state): free up at least \(Limits.leastFreeBytes >> 20) MiB"
   }
 }

@@ -149,7 +149,7 @@ struct Packer {
     var shapes: [Item: Int] = [:]
     write(number: items.count)
     for var item in items {
-      if shapes.count > mostShapes || bytes.count > RunState.mostSnapshotBytes { hasFailed = true }
+      if shapes.count > mostShapes || bytes.count > Limits.snapshotBytes { hasFailed = true }
       if hasFailed { return }
       let start: Int = bytes.count
       item.move(with: &self)

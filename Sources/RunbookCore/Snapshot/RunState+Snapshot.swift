@@ -3,8 +3,6 @@
 /// The format follows the types, and the content follows `apply`. So a snapshot is valid only for the build that
 /// made it, and is never a substitute for the events.
 extension RunState {
-  package static let mostSnapshotBytes: Int = 32 << 20
-
   /// Nil if the state is too large, or its tasks are too unlike for a snapshot to save time.
   package var snapshot: [UInt8]? {
     var packer: Packer = Packer()
@@ -12,7 +10,7 @@ extension RunState {
     packer.copy(&plan)
     packer.copy(&binding)
     rest.move(with: &packer)
-    return packer.hasFailed || packer.bytes.count > Self.mostSnapshotBytes ? nil : packer.bytes
+    return packer.hasFailed || packer.bytes.count > Limits.snapshotBytes ? nil : packer.bytes
   }
 
   /// Nil if the bytes are not a snapshot.

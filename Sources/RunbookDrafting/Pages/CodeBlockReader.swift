@@ -1,4 +1,5 @@
 import RunbookApp
+import RunbookCore
 
 /// Divides the code blocks of a page into commands, comments, output, and what only a person can judge.
 struct CodeBlockReader {
@@ -35,8 +36,6 @@ struct CodeBlockReader {
   private static let printed: Set<String> = ["log", "logs", "mermaid", "output", "plantuml"]
   static let warned: String = "the page warns against it"
   private static let unsure: String = "this may be a command, its output or a sentence"
-  /// Each question may start a process.
-  private static let questionLimit: Int = 2_000
 
   private var questions: Int = 0
 
@@ -305,7 +304,7 @@ struct CodeBlockReader {
         // A blank after a continuation's backslash is a flaw of the page.
         if CommandList.trimmed(command).hasSuffix("\\") { command = CommandList.trimmed(command) }
         questions += 1
-        if questions > Self.questionLimit {
+        if questions > Limits.draftCodeLines {
           throw MarkdownPage.tooLarge("has too many lines of code")
         }
         if !ShellLines.isOpen(Placeholders(command).masked) { break }

@@ -12,9 +12,6 @@ struct MarkdownPage {
     case code(info: String, text: String)
   }
 
-  private static let sizeLimit: Int = 256 << 10
-  private static let lineLimit: Int = 8 << 10
-
   private(set) var title: String?
   private(set) var blocks: [Block] = []
   /// Whether a `<del>` around whole blocks is open.
@@ -22,14 +19,16 @@ struct MarkdownPage {
 
   init(_ file: SourceFile) throws(CommandError) {
     let bytes: [UInt8] = SavedText.normalized(file.bytes)
-    guard bytes.count <= Self.sizeLimit else { throw Self.tooLarge("is larger than 256 KiB") }
+    guard bytes.count <= Limits.draftPageBytes else {
+      throw Self.tooLarge("is larger than \(Limits.draftPageBytes >> 10) KiB")
+    }
     guard !bytes.contains(0), let text = String(validating: bytes, as: UTF8.self) else {
       throw .usage("\(file.name) is not text", help: "export the page as Markdown, in UTF-8")
     }
     var lines: [String] = text.lines
-    if let long = lines.firstIndex(where: { $0.utf8.count > Self.lineLimit }) {
+    if let long = lines.firstIndex(where: { $0.utf8.count > Limits.draftLineBytes }) {
       throw .usage(
-        "line \(long + 1) of the page is longer than 8 KiB",
+        "line \(long + 1) of the page is longer than \(Limits.draftLineBytes >> 10) KiB",
         help: "shorten it, or remove it if it is an embedded image")
     }
     lines = Self.withPlainMarkup(lines)

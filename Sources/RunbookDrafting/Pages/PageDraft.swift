@@ -1,4 +1,5 @@
 import RunbookApp
+import RunbookCore
 import RunbookReport
 
 /// The runbooks for a page: its procedure and, if it has sections that undo the procedure, its rollback.
@@ -35,8 +36,6 @@ struct PageDraft {
       }
     }
   }
-
-  private static let stepLimit: Int = 500
 
   private(set) var drafts: [DraftedRunbook] = []
   private var steps: PageSteps
@@ -88,8 +87,8 @@ struct PageDraft {
           add(prose, followedBy: &rest)
         }
       }
-      if steps.draft.steps.count > Self.stepLimit {
-        throw MarkdownPage.tooLarge("has more than \(Self.stepLimit) steps")
+      if steps.draft.steps.count > Limits.draftSteps {
+        throw MarkdownPage.tooLarge("has more than \(Limits.draftSteps) steps")
       }
     }
     close(from: 0)

@@ -169,7 +169,7 @@ final class OutputCollector {
     group.addTask { [context] in
       do throws(JournalError) {
         let bytes = try await context.journal.output(
-          of: key, .output, limit: Value.longestOutput + 1)
+          of: key, .output, limit: Limits.outputBytes + 1)
         context.mailbox.put(.printed(key: key, bytes))
       } catch {
         context.mailbox.put(.journalFailed(error))

@@ -114,10 +114,10 @@ final class SecretKeeper {
     _ answer: ProbeAnswer, as output: OutputDeclaration, of id: TaskID
   ) throws(OutputProblem) {
     let value = Array(try Value(answer: answer, as: .string).environmentText.utf8)
-    guard value.count >= Redactor.shortestSecret else {
+    guard value.count >= Limits.leastSecretBytes else {
       throw OutputProblem(
         text:
-          "it is derived from a secret and has fewer than \(Redactor.shortestSecret) bytes, so it "
+          "it is derived from a secret and has fewer than \(Limits.leastSecretBytes) bytes, so it "
           + "can't be kept out of logs; read it in a step whose code uses no secret")
     }
     let slot = run.state.slot(of: output.name, by: id)

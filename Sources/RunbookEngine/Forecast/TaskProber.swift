@@ -184,7 +184,7 @@ actor TaskProber {
     _ difference: FileDifference,
     _ id: TaskID, _ builder: ExchangeBuilder
   ) async throws(TransportError) -> FileChange {
-    var (lines, diffsLeft): ([String], Int) = ([], Self.mostDiffs)
+    var (lines, diffsLeft): ([String], Int) = ([], Limits.directoryDiffs)
     for (entry, verdict) in zip(listing.entries, listing.verdicts(in: answer.text))
     where verdict != .same {
       var name = entry.path + (entry.isDirectory ? "/" : "")
@@ -206,8 +206,6 @@ actor TaskProber {
     }
     return FileChange(lines: lines)
   }
-
-  private static let mostDiffs: Int = 20
 
   private func ask(
     _ exchange: Exchange?, for id: TaskID, isForOutputs: Bool = false

@@ -19,8 +19,6 @@ package struct Redactor: Sendable {
   private static let mostHeld = 120_000
   /// Up to this many characters at the end of a line often match the start of an encoded secret by chance.
   private static let byChance = 3
-  /// Shorter values would match by chance and are refused.
-  package static let shortestSecret = 4
 
   package init() {}
 
@@ -31,7 +29,7 @@ package struct Redactor: Sendable {
 
   package mutating func add(_ new: some Sequence<[UInt8]>) {
     let before = values.count
-    for value in new where value.count >= Self.shortestSecret && values.insert(value).inserted {
+    for value in new where value.count >= Limits.leastSecretBytes && values.insert(value).inserted {
       let lines = Self.lines(of: value).filter { $0 != value }
       plain.add(value)
       for line in lines { plain.add(line) }
@@ -47,7 +45,7 @@ package struct Redactor: Sendable {
   private mutating func addEncoded(_ value: [UInt8]) {
     for alignment in 0..<3 {
       let encoded = Base64.core(of: value, alignment: alignment)
-      if encoded.count >= Self.shortestSecret { base64.add(encoded) }
+      if encoded.count >= Limits.leastSecretBytes { base64.add(encoded) }
     }
     hexadecimal.add(Array(value.hexadecimal.utf8))
   }
@@ -59,7 +57,7 @@ package struct Redactor: Sendable {
       var line = line.drop(while: isBlank)
       while let last = line.last, isBlank(last) { line.removeLast() }
       let says = line.contains { $0 >= 128 || isLetterOrDigit($0) }
-      return says && line.count >= shortestSecret ? Array(line) : nil
+      return says && line.count >= Limits.leastSecretBytes ? Array(line) : nil
     }
   }
 

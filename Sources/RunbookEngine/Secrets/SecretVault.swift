@@ -42,16 +42,17 @@ package struct SecretVault: Sendable {
     for id in ids.sorted() {
       guard let declaration = declarations[id], let reader else { continue }
       let value = try await reader.read(declaration)
-      if value.count < Redactor.shortestSecret {
+      if value.count < Limits.leastSecretBytes {
         throw SecretProblem(
           name: declaration.name,
-          reason: "it has fewer than \(Redactor.shortestSecret) bytes",
+          reason: "it has fewer than \(Limits.leastSecretBytes) bytes",
           remedy: "such a short value can't be kept out of logs: choose a longer one")
       }
-      if value.contains(0) || value.count > 96 << 10 {
+      if value.contains(0) || value.count > Limits.valueBytes {
         throw SecretProblem(
           name: declaration.name,
-          reason: value.contains(0) ? "it has a NUL byte" : "it is larger than 96 KiB",
+          reason: value.contains(0)
+            ? "it has a NUL byte" : "it is larger than \(Limits.valueBytes >> 10) KiB",
           remedy: "an environment variable can't hold this value: put it in a file on the host")
       }
       found[id] = value
@@ -105,7 +106,7 @@ package struct SecretVault: Sendable {
     for byte in value { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
     hash = (hash ^ hash >> 33) &* 0xff51_afd7_ed55_8ccd
     hash = (hash ^ hash >> 33) &* 0xc4ce_b9fe_1a85_ec53
-    return Int(hash >> 48)
+    return Int(hash >> (UInt64.bitWidth - Limits.fingerprintBits))
   }
 
   package func value(of id: SecretID) -> [UInt8]? { values[id] }

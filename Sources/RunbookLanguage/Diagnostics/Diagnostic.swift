@@ -59,9 +59,6 @@ package struct Place: Sendable {
 
 /// The diagnostics of one compilation, without duplicates and limited in number.
 struct DiagnosticList {
-  /// Nobody fixes more mistakes in one go. The rest appear once these are fixed.
-  static let limit = 200
-
   private struct Key: Hashable {
     let code: DiagnosticCode
     let file: String
@@ -74,7 +71,7 @@ struct DiagnosticList {
 
   /// Ignores duplicates, which occur because a part is checked once for each use.
   mutating func report(_ diagnostic: Diagnostic) {
-    guard all.count < Self.limit else { return }
+    guard all.count < Limits.diagnostics else { return }
     let key = Key(
       code: diagnostic.code, file: diagnostic.place?.file.name ?? "",
       start: diagnostic.place?.range.start ?? 0, summary: diagnostic.summary)

@@ -1,3 +1,5 @@
+import RunbookPlan
+
 /// The `matching` of an input: a regular expression for the whole value.
 ///
 /// Strangers choose the values, so nothing here backtracks as Swift's `Regex` does. A match follows all positions at once.
@@ -14,8 +16,6 @@ package struct InputPattern {
     case repeated(Node, least: Int, most: Int?)
   }
 
-  /// A longer value matches no pattern.
-  package static let longestValue: Int = 1000
   private static let mostWork: Int = 10_000
 
   private let root: Node
@@ -39,7 +39,7 @@ package struct InputPattern {
 
   package func matches(_ value: String) -> Bool {
     let scalars = value.unicodeScalars.map(\.value)
-    return scalars.count <= Self.longestValue
+    return scalars.count <= Limits.matchedCharacters
       && Self.ends(root, from: [0], in: scalars).contains(scalars.count)
   }
 

@@ -2,8 +2,6 @@ import RunbookPlan
 
 /// Checks on the selected hosts: unusable values, near misses, credentials and limits.
 extension Binder {
-  private static let chainLimit: Int = 100
-
   /// Reports a column whose value is ambiguous or unknown for this row.
   mutating func isReadable(_ column: String, of row: Inventory.Row, at origin: Origin) -> Bool {
     if let ambiguity = inventory?.ambiguousColumns[column] {
@@ -76,7 +74,7 @@ extension Binder {
     report(
       .tooLarge,
       "`$\(excess.variable)` has \(excess.length) bytes; a value can have at most "
-        + "\(ValueLimits.longestValue >> 10) KiB",
+        + "\(Limits.valueBytes >> 10) KiB",
       at: excess.step.origin,
       help: "pass large data as a file with `upload`; split a large group with `rolling`")
   }
@@ -87,9 +85,9 @@ extension Binder {
       guard let within = group.within else { continue }
       let depth = depths[within, default: 0] + 1
       depths[group.id] = depth
-      if depth > Self.chainLimit {
+      if depth > Limits.groupDepth {
         return report(
-          .tooLarge, "more than \(Self.chainLimit) groups are selected from one another",
+          .tooLarge, "more than \(Limits.groupDepth) groups are selected from one another",
           at: group.origin, help: "select this group from one of the inventory")
       }
     }

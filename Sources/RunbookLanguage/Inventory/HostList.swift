@@ -18,7 +18,7 @@ enum HostList {
     var counts: [String: Int] = [:]
     for (words, range) in written {
       for word in words {
-        guard let texts = HostRange.expand(word, most: HostRange.limit - lines.count) else {
+        guard let texts = HostRange.expand(word, most: Limits.rangeHosts - lines.count) else {
           return nil
         }
         for text in texts {
@@ -71,7 +71,7 @@ enum HostList {
           : "put each host on its own line; or add a header row, and separate columns with tabs, commas or semicolons"
       )
     }
-    var room: Int = HostRange.limit
+    var room: Int = Limits.rangeHosts
     for (words, range) in written {
       guard let texts = HostRange.expand(words[0], most: room),
         texts.allSatisfy({ entry($0[...]) != nil })
@@ -80,7 +80,7 @@ enum HostList {
           .inventoryHeader, "this host range can't be read",
           at: Place(file, range, isQuoted: false),
           help:
-            "write one range per line, with ascending numbers as in `web[01-03,07]`, for at most \(HostRange.limit) "
+            "write one range per line, with ascending numbers as in `web[01-03,07]`, for at most \(Limits.rangeHosts) "
             + "hosts in all; the numbers of an IP address go up to 255 and have no leading zero"
         )
       }
@@ -104,7 +104,7 @@ enum HostList {
     let addresses: [String] = entries.map(\.address)
     // Hosts resemble each other: `web1 web2 db1`, but not `web1 rack1`. A range counts as one word.
     let firsts: [String] = words.compactMap {
-      HostRange.expand($0, most: HostRange.limit)?.first.flatMap { entry($0[...])?.address }
+      HostRange.expand($0, most: Limits.rangeHosts)?.first.flatMap { entry($0[...])?.address }
     }
     let stems: Set<String> = Set(firsts.map { $0.filter { !$0.isNumber } })
     let areMarked: Bool = zip(words, firsts).allSatisfy {

@@ -2,8 +2,6 @@ import RunbookPlan
 
 /// Several hosts in one word: `web[01-03,07]` as for pdsh and Slurm, or `web{01..03}` as for bash.
 enum HostRange {
-  /// The most hosts that the ranges of one file may stand for.
-  static let limit: Int = 10_000
   private static let longestWord: Int = 1_000
 
   /// Whether the word has something like a range, also an invalid one or Ansible's `web[01:03]`.

@@ -9,8 +9,6 @@ struct TableHeader {
   /// Positioned after the header.
   let rows: TableScanner
 
-  /// The most title rows above a header.
-  private static let titleLimit: Int = 20
   static let hostHeadings: Set<String> = [
     "address", "fqdn", "host", "host_name", "hostname", "hostnames", "hosts", "ip", "ip_address",
     "name", "names", "server", "servers",
@@ -58,7 +56,7 @@ struct TableHeader {
     var found: [TableHeader] = []
     var widest = 0
     var seen = 0
-    while seen <= titleLimit, let record = scanner.next() {
+    while seen <= Limits.titleRows, let record = scanner.next() {
       if record.isComment { continue }
       if record.filledCount == 0 {
         if widest == 2 { widest = 1 }

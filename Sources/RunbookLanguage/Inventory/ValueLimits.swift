@@ -8,9 +8,6 @@ struct ValueLimits {
     let step: Step
   }
 
-  /// Linux allows 128 KiB for one environment string.
-  static let longestValue: Int = 96 << 10
-
   private let plan: Plan
   private let binding: Binding
   /// For each group: the lengths of `$group` and `$group_addresses`, by suffix, if too long.
@@ -27,19 +24,19 @@ struct ValueLimits {
       for host in members.lazy.compactMap({ hosts[$0] }) {
         names += host.name.utf8.count + 1
         addresses += host.address.utf8.count + 1
-        for (column, text) in host.columns where text.utf8.count > Self.longestValue {
+        for (column, text) in host.columns where text.utf8.count > Limits.valueBytes {
           longColumns[group, default: [:]]["host_" + column] = text.utf8.count
         }
       }
-      if names > Self.longestValue { longLists[group, default: [:]][""] = names }
-      if addresses > Self.longestValue { longLists[group, default: [:]]["_addresses"] = addresses }
+      if names > Limits.valueBytes { longLists[group, default: [:]][""] = names }
+      if addresses > Limits.valueBytes { longLists[group, default: [:]]["_addresses"] = addresses }
     }
   }
 
   /// A long value that no code mentions does no harm: it is left out of the environment.
   var firstExcess: Excess? {
     let hasLongInput = binding.inputs.values.contains {
-      $0.environmentText.utf8.count > Self.longestValue
+      $0.environmentText.utf8.count > Limits.valueBytes
     }
     guard hasLongInput || !longLists.isEmpty || !longColumns.isEmpty else { return nil }
     let index = PlanIndex(plan)
@@ -51,7 +48,7 @@ struct ValueLimits {
         words.formUnion(action.templates.flatMap(\.names))
       }
       let long = lengths(for: step, index).filter {
-        $0.value > Self.longestValue && words.contains($0.key)
+        $0.value > Limits.valueBytes && words.contains($0.key)
       }
       if let (variable, length) = long.min(by: { $0.key < $1.key }) {
         return Excess(variable: variable, length: length, step: step)

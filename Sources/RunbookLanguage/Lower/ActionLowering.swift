@@ -128,10 +128,12 @@ struct ActionLowering: FilePass {
       return Template(text: "")
     }
     // The content reaches the host in a variable, which limits its size and can't hold NUL.
-    if file.bytes.count > 96 << 10 || file.bytes.contains(0) {
+    if file.bytes.count > Limits.contentFileBytes || file.bytes.contains(0) {
       report(
         .tooLarge,
-        file.bytes.contains(0) ? "`\(name)` is not a text file" : "`\(name)` is larger than 96 KiB",
+        file.bytes.contains(0)
+          ? "`\(name)` is not a text file"
+          : "`\(name)` is larger than \(Limits.contentFileBytes >> 10) KiB",
         path.range,
         help: "copy it unchanged: `upload \"\(name)\" to \"…\"`")
       return Template(text: "")

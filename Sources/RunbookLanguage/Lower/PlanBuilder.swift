@@ -2,9 +2,6 @@ import RunbookPlan
 
 /// Collects the declarations of all files into one plan.
 final class PlanBuilder {
-  /// The most statements in one plan. Stops nested parts from multiplying without bound.
-  private static let statementLimit: Int = 200_000
-
   private(set) var plan: Plan
   private(set) var hasDamagedInventory: Bool = false
   private var groupIDs: Set<GroupID> = []
@@ -66,12 +63,12 @@ final class PlanBuilder {
   /// Counts a statement; false once there are too many, which is reported once.
   func countStatement(at range: SourceRange, _ reporter: FileReporter) -> Bool {
     statementCount += 1
-    if statementCount == Self.statementLimit + 1 {
+    if statementCount == Limits.statements + 1 {
       reporter.report(
-        .tooLarge, "this runbook has more than \(Self.statementLimit) statements", range,
+        .tooLarge, "this runbook has more than \(Limits.statements) statements", range,
         help: "nested parts multiply the number of statements; use fewer")
     }
-    return statementCount <= Self.statementLimit
+    return statementCount <= Limits.statements
   }
 
   /// The plan without unused groups, and without the site's unused inputs and secrets.

@@ -130,7 +130,7 @@ struct ShellLowering: FilePass {
         .shellCommand, "`\(command.name)` would run before every piece of code",
         SourceRange(start, start + command.name.utf8.count),
         help: "`shell` is for functions and assignments; run the command in the step that needs it")
-      if loader.diagnostics.all.count >= DiagnosticList.limit { return }
+      if loader.diagnostics.all.count >= Limits.diagnostics { return }
     }
   }
 

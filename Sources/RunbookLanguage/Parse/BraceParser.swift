@@ -23,9 +23,9 @@ struct BraceParser: Grammar {
     let lacksBoth = kind == .write && !hasBrace && !current.isFirstOnLine && !lacksBraceOnLine
     blocks.push(OpenBlock(brace: open.range, title: title))
     defer { blocks.pop() }
-    guard blocks.open.count <= Parser.depthLimit else {
+    guard blocks.open.count <= Limits.nestingDepth else {
       errors.report(
-        .tooDeep, "blocks are nested more than \(Parser.depthLimit) deep", open.range,
+        .tooDeep, "blocks are nested more than \(Limits.nestingDepth) deep", open.range,
         help: "move the inner blocks into a part")
       skipBlock()
       return nil

@@ -4,17 +4,14 @@ import RunbookPlan
 struct ExpressionParser: Grammar {
   let parser: Parser
 
-  /// The most operators and parentheses in one expression. Keeps it readable and bounds recursion.
-  private static let sizeLimit = 100
-
   /// Parses an expression. If there is none, reports that and returns `damaged`.
   func expression() -> ExpressionSyntax {
     var size = 0
     let start = current.range
     let expression = disjunction(&size)
-    guard size <= Self.sizeLimit else {
+    guard size <= Limits.expressionOperators else {
       errors.report(
-        .tooDeep, "this expression has more than \(Self.sizeLimit) operators", start,
+        .tooDeep, "this expression has more than \(Limits.expressionOperators) operators", start,
         help: "split it into several groups, or move the logic into a step's code")
       return .damaged(start)
     }
@@ -49,7 +46,7 @@ struct ExpressionParser: Grammar {
     _ operation: ExpressionSyntax.Operator, _ left: ExpressionSyntax, _ right: ExpressionSyntax,
     _ range: SourceRange, _ size: Int
   ) -> ExpressionSyntax {
-    size > Self.sizeLimit ? left : .binary(operation, left, right, at: range)
+    size > Limits.expressionOperators ? left : .binary(operation, left, right, at: range)
   }
 
   private func operatorToken(_ size: inout Int) -> SourceRange {
@@ -103,7 +100,9 @@ struct ExpressionParser: Grammar {
       errors.lose(current)
       advance()
     }
-    errors.suppressing { _ = size > Self.sizeLimit ? skipOperand() : conjunction(&size) }
+    errors.suppressing {
+      _ = size > Limits.expressionOperators ? skipOperand() : conjunction(&size)
+    }
   }
 
   private func negation(_ size: inout Int) -> ExpressionSyntax {
@@ -116,7 +115,7 @@ struct ExpressionParser: Grammar {
     guard cursor.isWord("not") else { return comparison(&size) }
     let range = current.range
     size += 1
-    guard size <= Self.sizeLimit else { return skipOperand() }
+    guard size <= Limits.expressionOperators else { return skipOperand() }
     advance()
     let operand = negation(&size)
     return .not(operand, range.through(operand.range))
@@ -148,7 +147,7 @@ struct ExpressionParser: Grammar {
       size += 1
       var range = left.range.through(operand(&size).range)
       // Skip the comparisons that follow: they are part of the same mistake.
-      while size <= Self.sizeLimit, comparisonOperator(current) != nil {
+      while size <= Limits.expressionOperators, comparisonOperator(current) != nil {
         size += 1
         advance()
         range = range.through(operand(&size).range)
@@ -169,7 +168,9 @@ struct ExpressionParser: Grammar {
       size += 1
       advance()
       let right = operand(&size)
-      left = isChained || size > Self.sizeLimit ? left : .binary(operation, left, right, at: range)
+      left =
+        isChained || size > Limits.expressionOperators
+        ? left : .binary(operation, left, right, at: range)
       isChained = true
     }
     return left
@@ -222,12 +223,12 @@ struct ExpressionParser: Grammar {
   private func parentheses(_ size: inout Int) -> ExpressionSyntax {
     let open = current.range
     size += 1
-    guard size <= Self.sizeLimit else { return skipOperand() }
+    guard size <= Limits.expressionOperators else { return skipOperand() }
     advance()
     let reported = errors.diagnostics.count
     let inner = disjunction(&size)
     guard current.kind == .rightParenthesis else {
-      if size <= Self.sizeLimit, errors.diagnostics.count == reported {
+      if size <= Limits.expressionOperators, errors.diagnostics.count == reported {
         errors.report(
           .unclosedBlock, "this parenthesis is never closed", open, help: "close it with `)`")
       }

@@ -21,9 +21,6 @@ struct Lexer {
   /// Whether the next token follows a stray character. It is then marked damaged, to avoid a second error.
   var followsStray = false
 
-  /// Offsets are kept in 32 bits, and no runbook is near this.
-  static let sizeLimit = 64 * 1024 * 1024
-
   init(_ file: SourceFile) {
     self.file = file
     bytes = file.bytes
@@ -37,9 +34,9 @@ struct Lexer {
   }
 
   private mutating func run() {
-    guard bytes.count <= Self.sizeLimit else {
+    guard bytes.count <= Limits.textFileBytes else {
       report(
-        .tooLarge, "this file is larger than 64 MiB", SourceRange(0, 0),
+        .tooLarge, "this file is larger than \(Limits.textFileBytes >> 20) MiB", SourceRange(0, 0),
         help: "move the data to a separate file")
       tokens = [Token(.end, SourceRange(0, 0), isFirstOnLine: true)]
       hasOpenEnd = true
@@ -217,7 +214,7 @@ struct Lexer {
   mutating func report(
     _ code: DiagnosticCode, _ summary: String, _ range: SourceRange, help: String? = nil
   ) {
-    guard diagnostics.count < DiagnosticList.limit else { return }
+    guard diagnostics.count < Limits.diagnostics else { return }
     diagnostics.append(Diagnostic(code, summary, at: Place(file, range), help: help))
   }
 }

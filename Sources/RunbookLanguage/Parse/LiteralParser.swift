@@ -48,7 +48,7 @@ struct LiteralParser: Grammar {
 
   private func integer(_ token: Token) -> Int {
     if token.isDamaged { return 1 }
-    if let number = Int(cursor.text(token)), number.magnitude <= Amounts.limit { return number }
+    if let number = Int(cursor.text(token)), number.magnitude <= Limits.integer { return number }
     errors.report(.badNumber, "this number is too large", token.range, help: "write a smaller one")
     return 1
   }

@@ -5,8 +5,6 @@ import RunbookPlan
 /// The state of a parse has three owners: the cursor, the stack of open blocks and the errors. The
 /// rules are in the types that conform to `Grammar`.
 final class Parser {
-  static let depthLimit: Int = 64
-
   let cursor: TokenCursor
   let blocks: BlockStack = BlockStack()
   let errors: SyntaxErrors

@@ -149,7 +149,7 @@ struct StepParser: Grammar {
   func skip(_ form: Keyword) {
     if BlockKind.write.allows(form) { return skipStepForm(form) }
     var lost = BlockSyntax()
-    guard blocks.open.count < Parser.depthLimit else {
+    guard blocks.open.count < Limits.nestingDepth else {
       advance()
       return errors.recover()
     }

@@ -26,7 +26,7 @@ final class SyntaxErrors {
     _ code: DiagnosticCode, _ summary: String, _ range: SourceRange, help: String? = nil,
     notes: [Diagnostic.Note] = []
   ) {
-    guard diagnostics.count < DiagnosticList.limit else { return }
+    guard diagnostics.count < Limits.diagnostics else { return }
     if !cursor.brokenLines.isEmpty, cursor.brokenLines.contains(cursor.file.line(at: range.start)) {
       return
     }

@@ -4,11 +4,6 @@ import RunbookPlan
 struct CodeDirectories: FilePass {
   let scope: FileScope
 
-  /// A host's shell receives the whole directory as one line.
-  private static let sizeLimit: Int = 1 << 20
-  /// Subdirectories count too, which ends the walk at a loop of symbolic links.
-  private static let entryLimit: Int = 1000
-
   private struct Problem: Error {
     var code: DiagnosticCode
     var message: String
@@ -39,7 +34,9 @@ struct CodeDirectories: FilePass {
           help: "make it a readable file, or move it out of `\(root)`")
       }
       size += file.bytes.count
-      guard size <= Self.sizeLimit else { throw tooLarge(root, "is larger than 1 MiB") }
+      guard size <= Limits.codeDirectoryBytes else {
+        throw tooLarge(root, "is larger than \(Limits.codeDirectoryBytes >> 20) MiB")
+      }
       guard !file.bytes.contains(0), let text = String(validating: file.bytes, as: UTF8.self) else {
         throw Problem(
           code: .notUTF8, message: "`\(name)` is not UTF-8 text",
@@ -62,7 +59,7 @@ struct CodeDirectories: FilePass {
       )
     }
     var paths: [String] = []
-    for _ in 0...Self.entryLimit {
+    for _ in 0...Limits.codeDirectoryEntries {
       guard let path = waiting.popLast() else { return paths }
       if let names = loader.entries(root + "/" + path) {
         waiting += names.filter(Self.isCode).sorted(by: >).map { path + "/" + $0 }
@@ -70,7 +67,7 @@ struct CodeDirectories: FilePass {
         paths.append(path)
       }
     }
-    throw tooLarge(root, "has more than \(Self.entryLimit) files and directories")
+    throw tooLarge(root, "has more than \(Limits.codeDirectoryEntries) files and directories")
   }
 
   private func tooLarge(_ root: String, _ problem: String) -> Problem {

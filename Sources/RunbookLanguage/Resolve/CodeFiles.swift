@@ -4,9 +4,6 @@ import RunbookPlan
 struct CodeFiles: FilePass {
   let scope: FileScope
 
-  /// In bytes. Such text is often passed as one argument, which Linux limits to 128 KiB.
-  private static let sizeLimit: Int = 96 << 10
-
   /// Runs `body` on the code in a script; its diagnostics point into that file. Returns nil, after
   /// reporting why, if the file holds no usable code.
   func withCode<Result>(at path: StringSyntax, _ body: (CodeSyntax) -> Result) -> Result? {
@@ -47,9 +44,9 @@ struct CodeFiles: FilePass {
         path, .missingFile, "can't be read",
         help: "a relative path starts from the runbook's directory")
     }
-    guard file.bytes.count <= Self.sizeLimit else {
+    guard file.bytes.count <= Limits.scriptBytes else {
       return reject(
-        path, .tooLarge, "is larger than \(Self.sizeLimit >> 10) KiB",
+        path, .tooLarge, "is larger than \(Limits.scriptBytes >> 10) KiB",
         help: "copy it to the host with `upload`, and run it there")
     }
     guard !file.bytes.contains(0), String(validating: file.bytes, as: UTF8.self) != nil else {

@@ -4,9 +4,6 @@ import RunbookPlan
 struct PartExpander: FilePass {
   let scope: FileScope
 
-  /// Nested parts can double an interpolated argument at each level.
-  private static let pieceLimit: Int = 1000
-
   func lower(_ use: UseSyntax) -> Scope? {
     let when = use.when.flatMap { typeChecker.condition($0, .init(place: .statement)) }
     guard let part = part(of: use) else { return nil }
@@ -43,9 +40,9 @@ struct PartExpander: FilePass {
             ? "break the cycle: \(way.joined(separator: " uses "))" : "remove this `use`"))
       return nil
     }
-    guard activeParts.count < Parser.depthLimit else {
+    guard activeParts.count < Limits.nestingDepth else {
       report(
-        .tooDeep, "parts are nested more than \(Parser.depthLimit) deep", use.part.range,
+        .tooDeep, "parts are nested more than \(Limits.nestingDepth) deep", use.part.range,
         help: "use fewer levels")
       return nil
     }
@@ -125,9 +122,10 @@ struct PartExpander: FilePass {
       guard parameter.kind == .value(.string) else {
         return reportKind(ValueType.string.noun, string.range, parameter, place)
       }
-      guard pieces.count <= Self.pieceLimit else {
+      guard pieces.count <= Limits.argumentPieces else {
         report(
-          .tooLarge, "this argument expands to more than \(Self.pieceLimit) pieces", string.range,
+          .tooLarge, "this argument expands to more than \(Limits.argumentPieces) pieces",
+          string.range,
           help: "build the text in a step's code")
         return nil
       }

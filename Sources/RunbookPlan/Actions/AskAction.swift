@@ -23,14 +23,12 @@ extension Step {
 }
 
 extension OutputDeclaration {
-  package static let longestAnswer: Int = 1000
-
   /// Parses a person's answer to an `ask`.
   package func parse(answer: String) throws(OutputProblem) -> Value {
     let text = answer.trimmed
     if text.isEmpty { throw OutputProblem(text: "the answer is empty") }
-    if text.unicodeScalars.count > Self.longestAnswer {
-      throw OutputProblem(text: "the answer is longer than \(Self.longestAnswer) characters")
+    if text.unicodeScalars.count > Limits.answerCharacters {
+      throw OutputProblem(text: "the answer is longer than \(Limits.answerCharacters) characters")
     }
     if text.unicodeScalars.contains(where: { $0.properties.generalCategory == .control }) {
       throw OutputProblem(text: "the answer must be one line without control characters")

@@ -3,7 +3,6 @@ package struct JSONReader {
   private let bytes: UnsafeBufferPointer<UInt8>
   private var position: Int
   private var tokens: [JSONView.Token] = []
-  private static let deepest = 64
 
   /// Parses exactly one value.
   package static func parse(_ bytes: some Collection<UInt8>) throws -> JSON {
@@ -42,7 +41,7 @@ package struct JSONReader {
   }
 
   private mutating func value(depth: Int) throws {
-    guard depth < Self.deepest else { throw error("nested too deeply") }
+    guard depth < Limits.nestingDepth else { throw error("nested too deeply") }
     skipSpace()
     switch peek {
     case UInt8(ascii: "{"): try members(depth: depth)

@@ -1,8 +1,5 @@
 /// Numbers with units, as files, command lines and outputs write them.
 package enum Amounts {
-  /// Far beyond anything sensible and far from overflowing: about 30,000 years in milliseconds.
-  package static let limit = 1_000_000_000_000_000
-
   package enum Reading {
     case milliseconds(Int)
     case badUnit(String)
@@ -25,7 +22,7 @@ package enum Amounts {
     guard factor > 0, !digits.isEmpty else { return .badUnit(unit) }
     guard let count = Int(Substring(digits)) else { return .tooLarge }
     let (product, hasOverflown) = count.multipliedReportingOverflow(by: factor)
-    return hasOverflown || product.magnitude > limit ? .tooLarge : .milliseconds(product)
+    return hasOverflown || product.magnitude > Limits.integer ? .tooLarge : .milliseconds(product)
   }
 }
 

@@ -16,7 +16,7 @@ package enum BatchSize: Codable, Hashable, Sendable {
       let isShare: Bool = word.hasSuffix("%")
       let digits: Substring = word.dropLast(isShare ? 1 : 0)
       guard digits.allSatisfy(\.isNumber), let number = Int(digits),
-        number <= (isShare ? 100 : Amounts.limit)
+        number <= (isShare ? 100 : Limits.integer)
       else { return nil }
       return isShare ? .percent(number) : .hosts(.literal(number))
     }

@@ -1,7 +1,5 @@
 /// Lists as programs print them and as operators type them.
 package enum ListText {
-  static let itemLimit: Int = 10_000
-
   /// An item for each line that is not blank. Spaces are part of the item.
   package static func lines(of text: String) -> [String] {
     text.split(whereSeparator: isLineEnd).filter { !$0.allSatisfy(\.isWhitespace) }.map(String.init)
@@ -24,7 +22,8 @@ package enum ListText {
   }
 
   package static func problem(with items: [String]) -> String? {
-    items.count > itemLimit ? "the list has \(items.count) items; the limit is \(itemLimit)" : nil
+    items.count > Limits.listItems
+      ? "the list has \(items.count) items; the limit is \(Limits.listItems)" : nil
   }
 
   private static func isLineEnd(_ character: Character) -> Bool {

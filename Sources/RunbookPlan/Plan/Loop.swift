@@ -17,12 +17,10 @@ package struct Loop: Sendable {
   /// How many iterations may be underway at once; nil if they run in order.
   package var width: BatchSize?
 
-  /// The most iterations that nested loops may multiply to.
-  private static let mostIterations: Int = 1_000_000
-
   /// The error if loops of these lengths, one inside the other, exceed the limit.
   package static func excess(of lengths: [Int]) -> String? {
-    guard lengths.reduce(1, { min($0 * $1, mostIterations + 1) }) > mostIterations else {
+    guard lengths.reduce(1, { min($0 * $1, Limits.loopIterations + 1) }) > Limits.loopIterations
+    else {
       return nil
     }
     return "nested loops would run \(lengths.map(String.init).joined(separator: " × ")) times; "

@@ -6,16 +6,14 @@ package struct OutputProblem: Error, Hashable, Sendable {
     self.text = text
   }
 
-  package static let tooLong: OutputProblem = .init(text: "more than 64 KiB were printed")
+  package static let tooLong: OutputProblem = .init(
+    text: "more than \(Limits.outputBytes >> 10) KiB were printed")
 }
 
 extension Value {
-  /// The most bytes that may be printed for an output.
-  package static let longestOutput: Int = 64 << 10
-
   /// Parses printed bytes as a value, ignoring surrounding whitespace. They must be UTF-8 without NUL.
   package init(output bytes: [UInt8], as type: ValueType) throws(OutputProblem) {
-    if bytes.count > Self.longestOutput { throw .tooLong }
+    if bytes.count > Limits.outputBytes { throw .tooLong }
     if bytes.contains(0) { throw OutputProblem(text: "the value contains a NUL byte") }
     guard let printed = String(validating: bytes, as: UTF8.self) else {
       throw OutputProblem(text: "the value is not UTF-8 text")

@@ -21,12 +21,6 @@ package struct ChatMessage: Sendable {
     }
   }
 
-  /// The most bytes of `text`. Slack splits a message at 4,000 characters, Mattermost at 16,383,
-  /// and Teams refuses one of over 28 KB.
-  package static let usualLimit: Int = 4000
-  /// For a receiver that finds the usual size too large.
-  package static let shortLimit: Int = 500
-
   private let notice: Notice
   private let run: String
   private let runbook: String
@@ -44,7 +38,7 @@ package struct ChatMessage: Sendable {
     self.link = link
   }
 
-  package func json(for service: Service, limit: Int = usualLimit) -> String {
+  package func json(for service: Service, limit: Int = Limits.chatBytes) -> String {
     let id = "\(run)-\(notice.event)" + (notice.repetition.map { "-\($0)" } ?? "")
     let lastLine = link.map { "\n" + $0 } ?? ""
     let (plain, escaped) = text(for: service, limit: limit - lastLine.utf8.count)

@@ -165,7 +165,9 @@ package struct Notices: Sendable {
   private var inputs: String {
     let all = RunInput.all(of: state).filter { $0.source != .secret }.map(\.assignment)
     if all.isEmpty { return "" }
-    let shown = all.prefix(10).map { $0.count > 100 ? "\($0.prefix(99))…" : $0 }
+    let shown = all.prefix(Limits.chatInputs).map {
+      $0.count > Limits.chatInputCharacters ? "\($0.prefix(Limits.chatInputCharacters - 1))…" : $0
+    }
     let rest = all.count > shown.count ? " and \(all.count - shown.count) more" : ""
     return " · Inputs: " + shown.joined(separator: ", ") + rest
   }

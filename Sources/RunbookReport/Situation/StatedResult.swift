@@ -92,17 +92,17 @@ package struct StatedResult: Sendable, Encodable {
         return Words.list(labels) + (text.utf8.contains(10) ? ":\n" : ": ") + text
       }
       if texts.isEmpty { return nil }
-      let rest: [String] = texts.count > mostTexts ? ["and \(texts.count - mostTexts) more"] : []
+      let rest: [String] =
+        texts.count > Limits.resultTexts ? ["and \(texts.count - Limits.resultTexts) more"] : []
       let wasAskedAgain: Bool = tasks.contains { state.owner.refreshed[$0.id] != nil }
       let fallback: String = wasAskedAgain ? output.defaultValue?.environmentText ?? "" : ""
       return Statement(
         name: output.name, order: isFresh ? now : tasks.compactMap(\.endOrder).max() ?? 0,
-        text: (Array(texts.prefix(mostTexts)) + rest).joined(separator: "\n"),
+        text: (Array(texts.prefix(Limits.resultTexts)) + rest).joined(separator: "\n"),
         isAboutThePresent: output.isFresh == true, fallback: fallback.isEmpty ? nil : fallback)
     }
   }
 
   /// The order of a `fresh` output that was read after everything else.
   private static let now: Int = .max
-  private static let mostTexts: Int = 50
 }

@@ -1,3 +1,4 @@
+import RunbookCore
 import RunbookEngine
 
 /// Limits the concurrent logins that share a bottleneck. Logins that share none do not wait for each other.
@@ -15,10 +16,9 @@ actor LoginQueue {
 
     fileprivate var limit: Int {
       switch self {
-      // By default, sshd begins to drop connections when ten have not logged in yet (MaxStartups).
-      case .server, .proxy: 8
+      case .server, .proxy: Limits.loginsPerServer
       case .configuration: 16
-      case .openSSH: 64
+      case .openSSH: Limits.openSSHLogins
       }
     }
   }
@@ -30,7 +30,7 @@ actor LoginQueue {
   private var waiting: [Bottleneck: [CheckedContinuation<Int, Never>]] = [:]
   private var lastTicket: Int = 0
 
-  init(prompter: LoginPrompter?, proxyTime: Duration = .seconds(2)) {
+  init(prompter: LoginPrompter?, proxyTime: Duration = .seconds(Limits.proxiedLoginSeconds)) {
     self.prompter = prompter
     self.proxyTime = proxyTime
   }

@@ -1,3 +1,5 @@
+import RunbookCore
+
 /// The SSH options from the command line, the same for all hosts.
 ///
 /// Everything else comes from the user's OpenSSH configuration, as `ssh -G` reports it.
@@ -23,12 +25,12 @@ package struct SSHOptions: Sendable {
   package var configurationFile: String?
   /// Asks for passwords and passphrases; nil if nobody is at a terminal.
   package var prompter: LoginPrompter?
-  package var concurrentLogins: Int = Self.maxLogins
-  package static let maxLogins: Int = 128
+  package var concurrentLogins: Int = Limits.logins
 
   package init(
     identities: [String] = [], knownHostsFile: String? = nil, acceptNewHostKeys: Bool = false,
-    connectTimeout: Duration = .seconds(10), usesAgent: Bool = true, agentSocket: String? = nil,
+    connectTimeout: Duration = .seconds(Limits.connectSeconds),
+    usesAgent: Bool = true, agentSocket: String? = nil,
     configurationFile: String? = nil
   ) {
     self.identities = identities

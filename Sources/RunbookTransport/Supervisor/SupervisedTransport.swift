@@ -84,7 +84,7 @@ package final class SupervisedTransport: Transport {
 /// The timeouts of a link.
 package struct LinkTiming: Sendable {
   /// For the answer to the handshake, counted from the opening of the channel.
-  package var handshake = Duration.seconds(10)
+  package var handshake = Duration.seconds(Limits.connectSeconds)
   /// From the handshake to the first ping.
   package var ping = Duration.seconds(20)
   /// For any sign of life after a ping; also the interval between later pings.

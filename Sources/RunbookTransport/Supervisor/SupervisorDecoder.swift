@@ -25,8 +25,6 @@ package struct SupervisorDecoder {
     var reason: String
   }
 
-  /// The most bytes of login banner to skip before the nonce.
-  private static let bannerLimit = 64 << 10
   /// More than the longest protocol line (an announcement with a key and a reason).
   private static let lineLimit = 8 << 10
   /// More claims than one run ever leaves on a host.
@@ -150,14 +148,15 @@ package struct SupervisorDecoder {
       switch phase {
       case .broken: return nil
       case .banner:
-        guard let line = try nextLine(limit: Self.bannerLimit) else { return nil }
+        guard let line = try nextLine(limit: Limits.bannerBytes) else { return nil }
         if line == mark + [UInt8(ascii: "G")] {
           phase = .handshake
         } else {
           bannerBytes += line.count + 1
           keep(line)
-          guard bannerBytes <= Self.bannerLimit else {
-            throw Violation(reason: "its login shell prints more than 64 KiB before it starts")
+          guard bannerBytes <= Limits.bannerBytes else {
+            throw Violation(
+        reason: "its login shell prints more than \(Limits.bannerBytes >> 10) KiB before it starts")
           }
         }
       case .handshake:

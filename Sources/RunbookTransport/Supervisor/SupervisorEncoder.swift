@@ -13,11 +13,6 @@ struct SupervisorEncoder {
     var reason: String
   }
 
-  /// A process's environment takes 128 KiB for one string (Linux); 96 leave room for its name.
-  static let valueLimit = 96 << 10
-  /// All values together: a quarter of the stack limit is what Linux gives to a new program.
-  static let environmentLimit = 1 << 20
-
   /// How many sent scripts are remembered per link; beyond that, all are forgotten and sent again on use.
   private static let codeLimit = 1000
 
@@ -178,10 +173,10 @@ struct SupervisorEncoder {
           "“\(name)” is not a valid variable name"
         } else if value.contains(0) {
           "the value “\(name)” contains a NUL byte, which is invalid in the environment"
-        } else if value.count > Self.valueLimit {
-          "the value “\(name)” has \(value.count) bytes; the limit is \(Self.valueLimit)"
-        } else if total > Self.environmentLimit {
-          "its values total more than \(Self.environmentLimit) bytes"
+        } else if value.count > Limits.valueBytes {
+          "the value “\(name)” has \(value.count) bytes; the limit is \(Limits.valueBytes)"
+        } else if total > Limits.environmentBytes {
+          "its values total more than \(Limits.environmentBytes) bytes"
         } else {
           nil
         }

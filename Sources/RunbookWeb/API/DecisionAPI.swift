@@ -24,8 +24,8 @@ import RunbookReport
     guard ["yes", "no"].contains(word) else {
       throw JSONBody.invalid("`answer` must be \"yes\" or \"no\".")
     }
-    guard comment?.unicodeScalars.count ?? 0 <= Approval.longestComment else {
-      throw JSONBody.invalid("`comment` is limited to \(Approval.longestComment) characters.")
+    guard comment?.unicodeScalars.count ?? 0 <= Limits.commentCharacters else {
+      throw JSONBody.invalid("`comment` is limited to \(Limits.commentCharacters) characters.")
     }
     let answer = try RunControl.Answer(
       task: body.required("task"), isYes: word == "yes", comment: comment,

@@ -7,9 +7,11 @@ struct Paging {
   /// The `next` of the previous page.
   let after: String?
 
+  private static let defaultLimit: Int = 100
+
   init(_ visit: Visit) throws {
-    let most = WebLimits.pageSize.most
-    guard let limit = visit.query["limit"].map(Int.init) ?? WebLimits.pageSize.usual,
+    let most = Limits.apiPageItems
+    guard let limit = visit.query["limit"].map(Int.init) ?? Self.defaultLimit,
       (1...most).contains(limit)
     else { throw HTTPError(.badRequest, message: "`limit` must be an integer from 1 to \(most).") }
     self.limit = limit

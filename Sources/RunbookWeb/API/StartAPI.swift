@@ -46,8 +46,9 @@ import RunbookReport
 
   private func start(_ http: Request, _ visit: Visit) async throws -> Response {
     let key = http.header("Idempotency-Key") ?? StartPage.once
-    guard (1...255).contains(key.count) else {
-      throw JSONBody.invalid("`Idempotency-Key` must have 1 to 255 characters.")
+    guard (1...Limits.idempotencyKeyCharacters).contains(key.count) else {
+      throw JSONBody.invalid(
+        "`Idempotency-Key` must have 1 to \(Limits.idempotencyKeyCharacters) characters.")
     }
     let body = try JSONBody(
       visit,

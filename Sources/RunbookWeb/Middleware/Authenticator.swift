@@ -10,9 +10,9 @@ struct Authenticator: RouterMiddleware {
   private let invitations: InvitationStore
   private let proxy: TrustedProxy?
   private let publicURL: PublicURL?
-  private let reads: RateLimiter = RateLimiter(WebLimits.reads)
-  private let writes: RateLimiter = RateLimiter(WebLimits.writes)
-  private let strangers: RateLimiter = RateLimiter(WebLimits.strangers)
+  private let reads: RateLimiter = RateLimiter(Limits.guestReads)
+  private let writes: RateLimiter = RateLimiter(Limits.guestWrites)
+  private let strangers: RateLimiter = RateLimiter(Limits.strangerRequests)
 
   init(invitations: InvitationStore, proxy: TrustedProxy?, publicURL: PublicURL?) {
     self.invitations = invitations

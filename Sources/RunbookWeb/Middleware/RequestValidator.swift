@@ -35,9 +35,9 @@ struct RequestValidator: RouterMiddleware {
       headers[values: .authorization].count <= 1, headers[values: .origin].count <= 1
     else { throw HTTPError(.badRequest) }
     if headers.contains(.transferEncoding) { throw HTTPError(.lengthRequired) }
-    guard let length = Int(headers[.contentLength] ?? "0"), length <= WebLimits.bodyBytes else {
+    guard let length = Int(headers[.contentLength] ?? "0"), length <= Limits.bodyBytes else {
       throw HTTPError(
-        .contentTooLarge, message: "A request is limited to \(WebLimits.bodyBytes >> 10) KiB.")
+        .contentTooLarge, message: "A request is limited to \(Limits.bodyBytes >> 10) KiB.")
     }
   }
 

@@ -2,6 +2,7 @@ import HTTPTypes
 import Hummingbird
 import NIOCore
 import RunbookApp
+import RunbookCore
 
 /// Admits a request that changes something only from a writer: with their own form on one of our pages, or
 /// with their bearer token for the API. The routes check the particular role.
@@ -16,7 +17,7 @@ struct WriteGuard: RouterMiddleware {
   ) async throws -> Response {
     guard request.changesSomething else { return try await next(request, context) }
     var context = context
-    let body = try await request.body.collect(upTo: WebLimits.bodyBytes)
+    let body = try await request.body.collect(upTo: Limits.bodyBytes)
     if request.isForAPI {
       context.body = Array(body.readableBytesView)
       guard context.hasToken, request.headers[.origin] == nil || isSameOrigin(request) else {

@@ -4,9 +4,6 @@ import RunbookReport
 
 /// A page of the list of runs: open runs first, then the others, newest first.
 struct RunsPage {
-  /// The most open runs, and the most others, on one page.
-  static let most: Int = 100
-
   let open: [RunSummary]
   let hasMoreOpen: Bool
   let others: [RunSummary]

@@ -4,11 +4,6 @@ import RunbookReport
 
 /// What the attempts and rollbacks of a step have printed on all of its hosts, in one log. Those that need attention come first.
 struct StepLogPage {
-  private static let mostStreams: Int = 1000
-  /// Shared equally. Of a stream with more than its share, the end is shown.
-  private static let mostBytes: Int = 512 << 10
-  private static let mostLines: Int = 10_000
-
   private let step: Step
   private let view: RunView
   private var lines: [Markup] = []
@@ -27,8 +22,8 @@ struct StepLogPage {
         }
       }
     }.filter { $0.end.kept > 0 }
-    let streams = all.prefix(Self.mostStreams)
-    let share = Self.mostBytes / max(streams.count, 1)
+    let streams = all.prefix(Limits.stepLogStreams)
+    let share = Limits.stepLogBytes / max(streams.count, 1)
     // All at once: one after the other, each read would wait for all other work on the store.
     let readings = streams.map { [run = view.run] _, key, stream, end in
       let start = OutputPosition(generation: end.generation, offset: max(0, end.offset - share))
@@ -48,7 +43,7 @@ struct StepLogPage {
       .map { ColouredText(String(decoding: $0, as: UTF8.self)).markup }
       let earlier: Markup =
         "<a href=\"\(place.address())\">[\(words("earlier output", "sortie antérieure"))]</a>"
-      let mostLines = Self.mostLines / streams.count
+      let mostLines = Limits.stepLogLines / streams.count
       if end.offset > share || printed.count > mostLines {
         printed = [earlier] + printed.dropFirst(printed.count > 1 ? 1 : 0).suffix(mostLines)
       }

@@ -17,12 +17,12 @@ import RunbookSystem
     run.get("events") { try await events($1) }
   }
 
-  /// The latest 1,000, and the open ones before those.
+  /// The latest runs, and the open ones before those.
   private func list(_ visit: Visit) async throws -> Response {
     let all = try await runs.index.runs(visibleTo: visit.guest).filter {
       $0.summary.notStarted == nil
     }
-    let listed = all.prefix(1000) + all.dropFirst(1000).filter(\.summary.isOpen)
+    let listed = all.prefix(Limits.apiRuns) + all.dropFirst(Limits.apiRuns).filter(\.summary.isOpen)
     return try await jsonLines(runs.index.detailed(listed).map { RunRow($0).json })
   }
 
@@ -40,7 +40,7 @@ import RunbookSystem
   private func events(_ visit: Visit) async throws -> Response {
     let run = try visit.parameter("run")
     let after = max(0, Int(visit.query["after"] ?? "") ?? 0)
-    let lines = try await runs.store.facts(of: run, after: after, limit: 10_000).map {
+    let lines = try await runs.store.facts(of: run, after: after, limit: Limits.apiEvents).map {
       String(decoding: EventCoding.line(run: run, sequence: $0.sequence, $0.fact), as: UTF8.self)
     }
     return jsonLines(lines)

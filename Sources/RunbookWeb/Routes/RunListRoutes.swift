@@ -16,7 +16,7 @@ import RunbookSystem
   /// Without a state to filter by, the open runs come first and the pages go through the others.
   private func list(_ visit: Visit) async throws -> Response {
     let filter = try RunFilter(visit.query, .page, others: ["after"])
-    let (index, most) = (runs.index, RunsPage.most)
+    let (index, most) = (runs.index, Limits.listedRuns)
     let all = try await index.runs(visibleTo: visit.guest)
     var (open, rest) = try ([RunIndex.Run](), all.following(visit.query["after"]))
     if filter.fields["state"] == nil {

@@ -1,23 +1,19 @@
 import HTTPTypes
 import Hummingbird
+import RunbookCore
 import Synchronization
 
 /// A token bucket for each caller.
 ///
 /// A class because all connections share it.
 final class RateLimiter: Sendable {
-  struct Rate: Sendable {
-    let burst: Int
-    let perSecond: Int
-  }
-
-  private let rate: Rate
+  private let rate: Limits.Rate
   /// When each caller's bucket is full again.
   private let refilled: Mutex<[String: ContinuousClock.Instant]> = Mutex([:])
 
   private static let mostCallers: Int = 10_000
 
-  init(_ rate: Rate) { self.rate = rate }
+  init(_ rate: Limits.Rate) { self.rate = rate }
 
   /// - Throws: status 429 if the caller's bucket is empty.
   func admit(_ caller: String, at now: ContinuousClock.Instant = .now) throws {

@@ -3,6 +3,7 @@ import NIOCore
 import NIOHTTP1
 import NIOHTTPTypes
 import NIOHTTPTypesHTTP1
+import RunbookCore
 
 /// Allows one request per connection, within a deadline. Leftover bytes can then never be taken
 /// for a second request, which would be trusted if it came through the authenticating proxy.
@@ -15,8 +16,11 @@ final class SingleRequestHandler: ChannelDuplexHandler, RemovableChannelHandler 
   private var hasOversizedHeaders: Bool = false
   private var deadline: Scheduled<Void>?
 
+  /// For the client to close its end after the response.
+  private static let lingerTimeout: TimeAmount = .seconds(2)
+
   func handlerAdded(context: ChannelHandlerContext) {
-    deadline = context.channel.close(after: WebLimits.requestTimeout)
+    deadline = context.channel.close(after: .seconds(Int64(Limits.requestSeconds)))
     do {
       // Hummingbird lets an application add handlers only after its codec.
       let pipeline = context.pipeline.syncOperations
@@ -65,7 +69,7 @@ final class SingleRequestHandler: ChannelDuplexHandler, RemovableChannelHandler 
       // Closing at once, with input unread, would reset the connection and lose the response.
       written.whenComplete { _ in
         channel.close(mode: .output, promise: nil)
-        _ = channel.close(after: WebLimits.lingerTimeout)
+        _ = channel.close(after: Self.lingerTimeout)
       }
     }
   }

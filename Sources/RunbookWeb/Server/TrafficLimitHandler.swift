@@ -1,4 +1,5 @@
 import NIOCore
+import RunbookCore
 
 /// Disconnects a client that sends too much or stops reading. It sees the bytes below HTTP.
 final class TrafficLimitHandler: ChannelDuplexHandler {
@@ -15,7 +16,7 @@ final class TrafficLimitHandler: ChannelDuplexHandler {
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     receivedBytes += unwrapInboundIn(data).readableBytes
-    guard receivedBytes <= WebLimits.connectionBytes else { return context.close(promise: nil) }
+    guard receivedBytes <= Limits.connectionBytes else { return context.close(promise: nil) }
     context.fireChannelRead(data)
   }
 
@@ -43,7 +44,8 @@ final class TrafficLimitHandler: ChannelDuplexHandler {
 
   private func restartTimeout(on channel: any Channel) {
     timeout?.cancel()
-    timeout = pendingWrites > 0 ? channel.close(after: WebLimits.writeTimeout) : nil
+    timeout =
+      pendingWrites > 0 ? channel.close(after: .seconds(Int64(Limits.responseSeconds))) : nil
   }
 }
 

@@ -2,9 +2,10 @@ import Hummingbird
 import HummingbirdCore
 import Logging
 import NIOCore
+import RunbookCore
 import RunbookSystem
 
-/// A running Hummingbird server that applies `WebLimits`.
+/// A running Hummingbird server that applies `Limits`.
 package struct WebServer: Sendable {
   package struct Failure: Error {
     package let reason: String
@@ -30,12 +31,12 @@ package struct WebServer: Sendable {
     let http = HTTP1Channel.Configuration(
       additionalChannelHandlers: [SingleRequestHandler()],
       httpDecoderConfiguration: .init(
-        maxHeaderFieldSize: WebLimits.headerBytes, maxHeaderListSize: WebLimits.headerBytes))
+        maxHeaderFieldSize: Limits.headerBytes, maxHeaderListSize: Limits.headerBytes))
     let application = Application(
       responder: responder, server: .http1(configuration: http),
       configuration: ApplicationConfiguration(
         address: .hostname(host, port: port),
-        availableConnectionsDelegate: .maximum(WebLimits.connections, logger: logger)),
+        availableConnectionsDelegate: .maximum(Limits.connections, logger: logger)),
       onServerRunning: { listening.yield($0.localAddress?.port ?? port) }, logger: logger)
     let serving = Task {
       defer { listening.finish() }

@@ -20,8 +20,6 @@ struct AssistantServer {
   ]
   /// The most bytes in an answer. More would crowd out the rest of the assistant's context.
   private static let answerLimit = 48 << 10
-  /// The time limit for a command. It is long because `plan` contacts hosts, which may be slow.
-  private static let seconds = 600
 
   private static let instructions = """
     Runbooks describe what to do on which hosts; reprise runs them and records everything. You can read runs, \
@@ -113,7 +111,7 @@ struct AssistantServer {
     _ words: [String], _ text: String?, _ isCancelled: PendingCalls.IsCancelled
   ) throws(Program.Failure) -> Program {
     try Program.run(
-      "/proc/self/exe", words, input: Array((text ?? "").utf8), seconds: Self.seconds,
+      "/proc/self/exe", words, input: Array((text ?? "").utf8), seconds: Limits.assistantCallSeconds,
       isCancelled: isCancelled)
   }
 
@@ -128,7 +126,7 @@ struct AssistantServer {
     } catch {
       let reason =
         switch error {
-        case .late: "it took longer than \(Self.seconds) s"
+        case .late: "it took longer than \(Limits.assistantCallSeconds) s"
         case .notInstalled: "reprise can't start itself"
         case .reason(let reason): reason
         }

@@ -1,11 +1,10 @@
 import Dispatch
+import RunbookCore
 import Synchronization
 
 /// Runs tool calls in the background, so that the server keeps reading pings and cancellations.
 final class PendingCalls: Sendable {
   typealias IsCancelled = @Sendable () -> Bool
-
-  private static let limit: Int = 256
 
   /// For each queued or running call, whether it was cancelled.
   private let calls: Mutex<[RPC.Scalar: Bool]> = Mutex([:])
@@ -20,8 +19,8 @@ final class PendingCalls: Sendable {
   ) throws(RPC.Failure) {
     try calls.withLock { calls throws(RPC.Failure) in
       guard calls[id] == nil else { throw .request("request \(id.text) is still running") }
-      guard calls.count < Self.limit else {
-        throw .failed("\(Self.limit) calls are pending; retry later")
+      guard calls.count < Limits.assistantCalls else {
+        throw .failed("\(Limits.assistantCalls) calls are pending; retry later")
       }
       calls[id] = false
     }

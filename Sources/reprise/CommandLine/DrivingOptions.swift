@@ -16,7 +16,7 @@ struct DrivingOptions: ParsableArguments {
     help: ArgumentHelp(
       "Bytes to keep per output stream of an action, half from the start and half from the end, such "
         + "as 64M, 1G or 0 for nothing.", valueName: "size"))
-  var outputLimit: String = "64M"
+  var outputLimit: String = "\(Limits.storedOutputBytes >> 20)M"
 
   @Flag(
     help:

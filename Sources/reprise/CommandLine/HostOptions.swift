@@ -37,12 +37,12 @@ struct HostOptions: ParsableArguments {
 
   /// Nil if the variable is not valid.
   private static var logins: Int? {
-    guard let text = Terminal.environment("REPRISE_LOGINS") else { return SSHOptions.maxLogins }
-    return Int(text).flatMap { (1...SSHOptions.maxLogins).contains($0) ? $0 : nil }
+    guard let text = Terminal.environment("REPRISE_LOGINS") else { return Limits.logins }
+    return Int(text).flatMap { (1...Limits.logins).contains($0) ? $0 : nil }
   }
 
   func validate() throws {
-    if Self.logins == nil { throw ValidationError("REPRISE_LOGINS must be a number from 1 to \(SSHOptions.maxLogins)") }
+    if Self.logins == nil { throw ValidationError("REPRISE_LOGINS must be a number from 1 to \(Limits.logins)") }
   }
 
   /// These options as command-line words, which a later `resume` needs too.

@@ -39,8 +39,8 @@ struct ApproveCommand: Command {
     if value != nil, deny || comment != nil {
       throw ValidationError("--value can't be combined with --deny or --comment")
     }
-    if comment?.count ?? 0 > Approval.longestComment {
-      throw ValidationError("a comment is limited to \(Approval.longestComment) characters")
+    if comment?.count ?? 0 > Limits.commentCharacters {
+      throw ValidationError("a comment is limited to \(Limits.commentCharacters) characters")
     }
     if let seen, seen.count != 8 || !seen.allSatisfy("0123456789abcdef".contains) {
       throw ValidationError("--seen takes the 8 hexadecimal digits of a question's mark")

@@ -1,3 +1,5 @@
+import RunbookCore
+
 /// The values that python-dotenv reads from a file.
 struct DotenvAssignments {
   struct Entry {
@@ -20,7 +22,7 @@ struct DotenvAssignments {
   private(set) var entries: [String: Entry] = [:]
   private var cursor: ScalarCursor
   private let environment: (String) -> String?
-  private var budget: Int = EnvironmentFile.expansionLimit
+  private var budget: Int = Limits.dotenvExpansionBytes
 
   init(_ text: String, environment: @escaping (String) -> String?) {
     cursor = ScalarCursor(text)

@@ -17,9 +17,6 @@ package enum EnvironmentFile {
     var line: Int
   }
 
-  /// The most bytes that references may expand to, in the whole file.
-  static let expansionLimit: Int = 16 << 20
-
   /// If the two readings differ, the one that keeps the value as written is used, with a warning.
   package static func lookUp(
     _ key: String, in bytes: [UInt8], environment: @escaping (String) -> String?

@@ -1,10 +1,12 @@
+import RunbookCore
+
 /// The variables that a POSIX shell sets when it sources a file, as far as that is known without
 /// running anything.
 struct ShellAssignments {
   private(set) var assignments: [String: EnvironmentFile.Assignment] = [:]
   private var cursor: ScalarCursor
   private let environment: (String) -> String?
-  private var budget: Int = EnvironmentFile.expansionLimit
+  private var budget: Int = Limits.dotenvExpansionBytes
   /// Whether the current line consists of assignments with known values.
   private var isKnown: Bool = true
 

@@ -11,14 +11,13 @@ struct AnsibleGroups: Sendable {
     var depth: Int = 1
   }
 
-  static let depthLimit: Int = 100
   private var groups: [String: Group] = [:]
   /// In the order of the file.
   private(set) var names: [String] = []
   /// The groups that list each host themselves.
   private(set) var direct: [String: [String]] = [:]
 
-  /// Nil if the groups form a cycle or exceed `depthLimit`.
+  /// Nil if the groups form a cycle or exceed `Limits.groupDepth`.
   init?(_ members: [JSON.Member]) {
     for member in members where member.key != "_meta" {
       let (name, content) = (member.key, member.value)
@@ -103,7 +102,7 @@ struct AnsibleGroups: Sendable {
     var waiting = groups.mapValues(\.parents.count)
     var ready = roots
     while let name = ready.popLast(), let group = groups[name] {
-      if group.depth > Self.depthLimit { return false }
+      if group.depth > Limits.groupDepth { return false }
       for child in group.children {
         let depth = max(groups[child]?.depth ?? 0, group.depth + 1)
         groups[child]?.depth = depth

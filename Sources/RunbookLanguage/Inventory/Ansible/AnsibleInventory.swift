@@ -5,9 +5,6 @@ import RunbookPlan
 /// Its columns are the variables of the hosts, `name`, and `groups`: the names of the groups that a
 /// host is in, directly or through their children, so that `where "db" in groups` works.
 enum AnsibleInventory {
-  /// The most groups and group variables that all hosts together may inherit.
-  private static let inheritanceLimit: Int = 5_000_000
-
   static func parse(
     _ file: SourceFile, declaration: InventoryDeclaration
   ) -> (inventory: Inventory?, diagnostics: [Diagnostic]) {
@@ -26,7 +23,7 @@ enum AnsibleInventory {
       return (nil, [AnsibleSource.notRun(on: file)])
     }
     guard let groups = AnsibleGroups(members) else {
-      let summary = "groups form a cycle, or are nested more than \(AnsibleGroups.depthLimit) deep"
+      let summary = "groups form a cycle, or are nested more than \(Limits.groupDepth) deep"
       return (nil, [tooLarge(file, summary)])
     }
     return inventory(file, groups, root["_meta"]?["hostvars"]?.members ?? [:], declaration)
@@ -47,8 +44,8 @@ enum AnsibleInventory {
       let membership = groups.withAncestors(groups.direct[name] ?? [])
       let inherited = groups.variables(of: membership)
       inheritedCount += membership.count + inherited.count
-      guard inheritedCount <= inheritanceLimit else {
-        let summary = "the hosts inherit more than \(inheritanceLimit) groups and variables"
+      guard inheritedCount <= Limits.inheritedItems else {
+        let summary = "the hosts inherit more than \(Limits.inheritedItems) groups and variables"
         return (nil, [tooLarge(file, summary)])
       }
       let merged = inherited.merging(hostVariables[name]?.members ?? [:]) { $1 }

@@ -28,7 +28,6 @@ struct AnsibleVariables {
   private var passwords: Set<String> = []
   /// References that one variable may still follow. Ends cycles and exponential growth.
   private var budget: Int = 0
-  private static let referenceLimit: Int = 32
 
   init(_ variables: [String: JSON], of host: String) {
     self.host = host
@@ -37,7 +36,7 @@ struct AnsibleVariables {
     // If both `Role` and `role` exist, `role` sorts last and wins.
     for (key, value) in variables.sorted(by: { $0.key < $1.key }) where value != .null {
       let column = Inventory.cleaned(key)
-      budget = Self.referenceLimit
+      budget = Limits.templateReferences
       do throws(Obstacle) {
         if passwords.contains(key) { throw .password }
         let text = try text(of: value)
@@ -96,7 +95,7 @@ struct AnsibleVariables {
       guard let close = rest[open.upperBound...].firstRange(of: "}}") else { throw .template }
       result += rest[..<open.lowerBound]
       result += try reference(SavedText.trimmed(String(rest[open.upperBound..<close.lowerBound])))
-      if result.utf8.count > ValueLimits.longestValue { throw .template }
+      if result.utf8.count > Limits.valueBytes { throw .template }
       rest = rest[close.upperBound...]
     }
     return result + rest

@@ -7,8 +7,6 @@ package struct ScriptFailure {
   /// On one line. Of a long text only the end, where a traceback has its cause.
   package let message: String
 
-  private static let longest: Int = 400
-
   /// Nil if no script has failed.
   package init?(ansibleErrors: String) {
     let text: String = Self.unwrapped(ansibleErrors.replacing(#/\x{1B}\[[0-9;]*m/#, with: ""))
@@ -26,7 +24,9 @@ package struct ScriptFailure {
       .lowerBound
     let said: String = String(body[..<(end ?? body.endIndex)]).trimmed
     self.path = String(path)
-    message = said.count > Self.longest ? "…" + said.suffix(Self.longest) : said
+    message =
+      said.count > Limits.scriptErrorCharacters
+      ? "…" + said.suffix(Limits.scriptErrorCharacters) : said
   }
 
   /// The text on one line. Before version 2.19, Ansible wraps its messages: at spaces, after hyphens, and inside words

@@ -13,13 +13,11 @@ struct FailureCards {
   var markup: Markup {
     let rows = view.failures.flatMap(byOutput)
     let rest = words(
-      "and \(rows.count - Self.most) more failures: see the steps below",
-      "et \(rows.count - Self.most) autres échecs : voir les étapes")
-    let more: Markup? = rows.count > Self.most ? "<p class=\"note\">\(rest)</p>" : nil
-    return "\(unreachable)\(drift)\(rows.prefix(Self.most).map(card))\(more)"
+      "and \(rows.count - Limits.failureCards) more failures: see the steps below",
+      "et \(rows.count - Limits.failureCards) autres échecs : voir les étapes")
+    let more: Markup? = rows.count > Limits.failureCards ? "<p class=\"note\">\(rest)</p>" : nil
+    return "\(unreachable)\(drift)\(rows.prefix(Limits.failureCards).map(card))\(more)"
   }
-
-  private static let most: Int = 20
 
   /// An exit status alone does not make two failures alike. Their last lines may differ in numbers and the host's name.
   private func byOutput(_ row: FailureRow) -> [FailureRow] {
@@ -130,7 +128,7 @@ struct FailureCards {
 
   private func awaited(_ options: Markup) -> Markup {
     let hosts = view.situation.awaitedHosts
-    let items = hosts.prefix(Self.most).map { one -> (term: String, value: Markup) in
+    let items = hosts.prefix(Limits.failureCards).map { one -> (term: String, value: Markup) in
       let end: Markup = "\(words("Giving up in", "Abandon dans")) \(view.countdown(to: one.until))"
       return (Words.host(one.host), "<p>\(one.reason)</p><p class=\"quiet\">\(end)</p>")
     }

@@ -107,14 +107,14 @@ struct QuestionCards {
       // A textarea, because Enter in a one-line field would submit the form with its first button.
       let label = words("Comment (optional)", "Commentaire (facultatif)")
       return """
-        <textarea name="comment" rows="2" maxlength="\(Approval.longestComment)" \
+        <textarea name="comment" rows="2" maxlength="\(Limits.commentCharacters)" \
         placeholder="\(label)" aria-label="\(label)"></textarea>
         """
     }
     return """
       <label class="field"><b>\(asked.name)</b> \
       <span class="quiet">\(asked.type == .bool ? "true, false" : asked.type.rawValue)</span>\
-      <input name="value" maxlength="\(OutputDeclaration.longestAnswer)" autocomplete="off"></label>
+      <input name="value" maxlength="\(Limits.answerCharacters)" autocomplete="off"></label>
       """
   }
 

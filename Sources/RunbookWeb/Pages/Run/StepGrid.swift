@@ -9,7 +9,6 @@ struct StepGrid {
   /// Nil for the machine that runs the engine. Empty if there are too many hosts.
   private let columns: [String?]
 
-  private static let mostColumns: Int = 9
   private var state: RunState { view.state }
   private var words: ReportWords { view.words }
 
@@ -22,7 +21,7 @@ struct StepGrid {
       .union(state.tasks.keys.compactMap(\.host))
     let local: [String?] = steps.contains { $0.group == nil } ? [nil] : []
     let all = local + state.binding.hosts.map(\.name).filter(used.contains)
-    columns = all.count > Self.mostColumns ? [] : all
+    columns = all.count > Limits.hostColumns ? [] : all
   }
 
   var markup: Markup {

@@ -13,7 +13,6 @@ struct TimelineChart {
   private let gaps: [ClosedRange<Timestamp>]
   private let scale: TimeScale
 
-  private static let mostLanes: Int = 10
   private static let mostInterruptions: Int = 8
   /// The narrowest bar, as a fraction of the width.
   private static let resolution: Double = 0.003
@@ -47,7 +46,7 @@ struct TimelineChart {
       (step: step, spans: spans, length: length(of: spans), start: spans.map(\.start).min())
     }
     let longest = steps.sorted { ($1.length, $0.step) < ($0.length, $1.step) }
-    let own = longest.count <= Self.mostLanes + 1 ? longest.count : Self.mostLanes
+    let own = longest.count <= Limits.timelineLanes + 1 ? longest.count : Limits.timelineLanes
     var lanes = longest.prefix(own).sorted {
       ($0.start?.milliseconds ?? 0, $0.step) < ($1.start?.milliseconds ?? 0, $1.step)
     }.map { lane(label(of: $0.step), $0.spans) }
