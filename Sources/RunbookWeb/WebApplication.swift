@@ -6,6 +6,7 @@ import RunbookEngine
 /// The pages and the API of `reprise serve`. It reads runs, leaves requests for their owners and starts
 /// processes that outlive it, so stopping it never harms a run.
 package struct WebApplication: Sendable {
+  let routes: RouteTable = RouteTable()
   private let responder: SubPathResponder
 
   @MainActor package init(
@@ -18,7 +19,6 @@ package struct WebApplication: Sendable {
     let runs = RunCache(store: store, commands: location.commands)
     let control = RunControl(store: store, launcher: launcher)
     let router = Router(context: WebContext.self, options: .autoGenerateHeadEndpoints)
-    let routes = RouteTable()
     if let accessLog { router.add(middleware: AccessLog(file: accessLog)) }
     router.add(middleware: ResponsePolicy(commands: location.commands))
     router.add(middleware: RequestValidator(publicURL: publicURL, routes: routes))

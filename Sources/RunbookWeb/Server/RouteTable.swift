@@ -6,7 +6,11 @@ import Synchronization
 ///
 /// A class because middleware is added before the routes that fill it.
 final class RouteTable: Sendable {
-  private let routes: Mutex<[(path: [Substring], method: HTTPRequest.Method)]> = Mutex([])
+  typealias Route = (path: [Substring], method: HTTPRequest.Method)
+
+  private let routes: Mutex<[Route]> = Mutex([])
+
+  var all: [Route] { routes.withLock(\.self) }
 
   func fill(from router: Router<WebContext>) {
     let all = router.routes.map { ($0.path.description.split(separator: "/"), $0.method) }
@@ -16,7 +20,7 @@ final class RouteTable: Sendable {
   /// Empty for an unknown path.
   func methods(for request: Request) -> Set<HTTPRequest.Method> {
     let path = request.uri.path.split(separator: "/")
-    let matching = routes.withLock(\.self).filter { route in
+    let matching = all.filter { route in
       route.path.elementsEqual(path) { $0 == $1 || $0.hasPrefix("{") }
     }
     let methods = Set(matching.map(\.method))
