@@ -31,5 +31,6 @@ def value_of(digits, exponent, unit):
 TEXT = (ROOT / "docs/limits.md").read_text()
 ROW_LINES = [line for line in TABLE_HEADER.sub("", TEXT).splitlines() if line.startswith("|")]
 PROSE = "\n".join(line for line in TEXT.splitlines() if line not in ROW_LINES)
+PATRONI_SECTION = TEXT.split("\n## Patroni runbooks\n")[1].split("\n## ")[0]
 # The first cell of each row, and the numbers in all its cells.
 ROWS = [(line.split("|")[1].strip(), numbers_in(line)) for line in ROW_LINES]
