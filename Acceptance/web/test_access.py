@@ -6,7 +6,7 @@ import re
 from urllib.parse import urlencode
 
 import yaml
-from served import ROOT, ServedTest, free_port
+from served import HERE, ServedTest, free_port
 
 CALLERS = ("none", "expired", "read-only", "limited", "other origin", "writer")
 # The status for each of them. "Limited" may use another runbook of the same plain name. "Other origin"
@@ -236,23 +236,23 @@ class Access(ServedTest):
         cookie = {"Cookie": f"reprise-{limited.url.port}={secrets[5]}", "Origin": place.url}
         place.client(headers=cookie).api("/runs", {"runbook": "work"}, 403)
 
-    def test_the_table_has_every_route(self):
+    def test_the_table_has_every_route(self) -> None:
+        # RouteListTests compares this file with the router.
+        routes = (HERE / "routes.txt").read_text().splitlines()
+        tried = [f"{method} {path.split('?')[0]}" for method, path in ROUTES]
+        self.assertTrue(routes)
+        for route in routes:
+            pattern = "[^/]+".join(map(re.escape, re.split(r"\{\w+\}", route)))
+            found = any(re.fullmatch(pattern, one) for one in tried)
+            self.assertTrue(found, f"{route} is not in the table")
+
+    def test_the_table_has_every_documented_endpoint(self) -> None:
         paths = {(method, path.split("?")[0]) for method, path in ROUTES}
-        sources = ROOT / "Sources/RunbookWeb"
-        for path, item in yaml.safe_load((ROOT / "Sources/Resources/Web/openapi.yaml").read_text())[
-            "paths"
-        ].items():
+        self.place.serve()
+        description = self.place.client().send("GET", "/api/v1/openapi.yaml").text
+        for path, item in yaml.safe_load(description)["paths"].items():
             for method in item.keys() - {"parameters"}:
                 self.assertIn((method.upper(), "/api/v1" + path.replace("{run}", "RUN")), paths)
-        code = "".join(file.read_text() for file in sources.rglob("*.swift"))
-        routes = re.findall(r'\b(?:router|routes|run)\.(get|post)\("([^"]+)"', code)
-        self.assertGreater(len(routes), 25)
-        for method, name in routes:
-            pattern = "/" + re.sub(r":\w+", "[^/]+", name) + "$"
-            found = [
-                path for verb, path in paths if verb == method.upper() and re.search(pattern, path)
-            ]
-            self.assertTrue(found, f"{method} {name} is not in the table")
 
     def test_an_invitation_keeps_its_limits_until_they_are_changed(self):
         place = self.place
