@@ -56,17 +56,22 @@ def shared_cluster(program):
 
 
 @pytest.fixture
-def site_lab(monkeypatch):
+def reported_site(monkeypatch):
     """The first site's lab, which is up. Its disks are too large for a /tmp in memory."""
     monkeypatch.setenv("LAB_STATE", f"/var/lib/reprise-lab-{uuid.uuid4().hex[:8]}")
     require_machine(ROOT / "lab/check")
     up = subprocess.Popen([ROOT / "lab/up"], stdin=subprocess.DEVNULL)
     try:
         assert up.wait() == 0
-        begin_with_15()
         yield
     finally:
         # lab/down refuses while an interrupted lab/up exists, even as a zombie.
         up.kill()
         up.wait()
         run(ROOT / "lab/down")
+
+
+@pytest.fixture
+def site_lab(reported_site):
+    """The same on PostgreSQL 15, so that there is a version to upgrade to."""
+    begin_with_15()
