@@ -1,46 +1,64 @@
 # make demo corrects the reported cluster in the lab, with a kill and a resume in the middle (where the
 # machine can't carry the lab it says why and does the same with hello); make try TEST=… builds and runs one
-# suite, make test all, make soak all that they sample;
+# suite, make test the quick tier, make test-all every suite, make soak all that they sample;
 # make release builds the one file that is copied to a site, make install puts it in
 # place here, make package makes packages of it; make bench measures reprise against other tools (Python 3.11,
-# the network once); make lab brings up the reported environment (root, Debian 12).
+# the network once); make lab brings up the reported environment (root, Debian 12); make clean removes builds,
+# caches and labs.
 
-.PHONY: demo try test soak soak-runs fuzz-host pins release install package bench fuzz lint \
-  format commands lab lab-down lab-lint matrix
+.PHONY: swift demo try test test-all soak clean soak-runs fuzz-host pins release install package bench fuzz lint \
+  format commands limits lab lab-down lab-lint matrix
 
-demo:
+demo: swift
 	.ci/packages build
 	.ci/pins resolve
+	@echo "Building Reprise. The first build fetches and compiles its libraries, which takes several minutes."
 	.ci/build program
 	@if lab/check; then lab/demo .build/debug/reprise $(KEEP); \
 	else docs/demo .build/debug/reprise; fi
+
+swift:
+	@command -v swift >/dev/null || \
+	  { echo "Swift 6.3 is not in PATH: https://www.swift.org/install/linux has it for Debian 12." >&2; exit 69; }
 
 # The edit loop: builds only what the suites that match TEST need, and runs them.
 try:
 	.ci/try $(if $(TEST),'$(TEST)')
 
-test:
+# The tests in .ci/quick-tests.txt. REPRISE_BUILD=release runs them on the build of make test-all.
+test: export REPRISE_BUILD ?= debug
+test: swift
 	.ci/packages build test
+	.ci/pins resolve
+	.ci/build $(REPRISE_BUILD)
+	.ci/test --quick
+
+# REST=1 leaves out what make test runs.
+test-all: swift
+	.ci/packages build test-all
 	.ci/pins resolve
 	.ci/lint
 	.ci/build
-	.ci/test
+	.ci/test $(if $(REST),--rest)
 
-# Everything of which make test takes a sample, as a queue: make soak [MINUTES=60] [ONLY=pattern] [JOBS=n].
-soak:
-	.ci/packages build test
+# Everything of which make test-all takes a sample, as a queue: make soak [MINUTES=60] [ONLY=pattern] [JOBS=n].
+soak: swift
+	.ci/packages build test-all
 	.ci/pins resolve
 	.ci/build
 	.ci/soak $(if $(MINUTES),--minutes='$(MINUTES)') $(if $(ONLY),--only='$(ONLY)') $(if $(JOBS),--jobs='$(JOBS)')
 
+clean:
+	.ci/clean
+
 # Moves every input of the release to its newest version; docs/releasing.md says what to check then.
-pins:
+pins: swift
 	.ci/packages build release
 	.ci/pins update
 
 # One file to copy to a machine that has nothing but glibc, with the runbooks of RUNBOOKS in it.
 RUNBOOKS := runbooks
-release:
+release: swift
 	.ci/packages build release
 	.ci/release/build $(RUNBOOKS)
 
@@ -88,13 +106,17 @@ commands:
 	.ci/build program
 	.ci/commands .build/debug/reprise >docs/commands.md
 
+# Writes docs/limits.md; a test fails if it is out of date.
+limits:
+	.ci/build debug
+	REPRISE_BUILD=debug REPRISE_REWRITE_FIXTURES=1 .ci/test LimitsPageTests
+
 lab:
 	lab/up
 
-# Every cause of lab/break against every option, in a lab that is up (make lab): some hours.
+# Every cause of lab/break against every option, in labs of its own: some hours.
 matrix:
-	.ci/build program
-	lab/matrix
+	$(MAKE) soak ONLY=lab_matrix
 	lab/matrix --table docs/matrix.md
 
 lab-down:

@@ -12,11 +12,14 @@ MINUTE = 60
 TIMEOUT, LAB_TIMEOUT, SOAK_TIMEOUT = 20 * MINUTE, 60 * MINUTE, 180 * MINUTE
 
 LABS = r"^LabTests\.|^Acceptance/patroni/test_patroni_sample"
+# A third lab. It starts later, when the first has filled their cache.
+OPTIONS = r"^Acceptance/patroni/test_site_options"
 # The longest come first, so that none of them is left alone at the end.
 LONGEST = (
     LABS,
     r"\.(Form|Example|GeneratedRun|ServerLimit|Stash|Report|KillAndResume|CrashPoint|OpenPage)Tests",
-    r"^Acceptance/web/",
+    r"^Acceptance/(web|main_job)/",
+    OPTIONS,
 )
 # The first needs a core of its own to finish within its timeout. The others start daemons that
 # the timeouts of other suites would name as theirs.
@@ -31,14 +34,14 @@ ON_HOSTS = (
     r"|DirectoryUpload|Download|Lock|Reach|Streams)Tests"
 )
 HOSTS = ("old", "new", "uutils", "busybox")
-# …and make test these on the old kind. The others follow Debian unstable, which changes daily.
+# …and make test-all these on the old kind. The others follow Debian unstable, which changes daily.
 ON_OLD_HOST = r".*\.(AutoDialer|HostKey|SSHLogin|SSHConfiguration)Tests"
 LAB_DOWN = ("env", "LAB_STATE=/var/lib/reprise-lab-tests", "lab/down")
 SEEDS, SEEDS_PER_UNIT = 100_000, 5_000
 
 
 def units_to_test(pattern: str) -> list[Unit]:
-    """Those of make test, in the order in which they start."""
+    """Those of make test-all, in the order in which they start."""
     units: list[Unit] = []
     for suite in discovery.swift_suites(may_be_missing=bool(pattern)):
         if whole := matching(variants(suite_unit(suite, [suite.name])), pattern):
@@ -52,7 +55,7 @@ def units_to_test(pattern: str) -> list[Unit]:
             if re.search(pattern, module.path):
                 units += whole_module(module)
             elif tests := [test for test in module.unmarked if re.search(pattern, test)]:
-                units.append(module_unit(module, tests))
+                units.append(module_unit(module.path, tests))
     return sorted(required(units, pattern), key=start_order)
 
 
@@ -85,7 +88,7 @@ def start_order(unit: Unit) -> tuple[bool, int]:
 def timeout(name: str) -> int:
     if is_soak():
         return SOAK_TIMEOUT
-    return LAB_TIMEOUT if re.search(LABS, name) else TIMEOUT
+    return LAB_TIMEOUT if re.search(f"{LABS}|{OPTIONS}", name) else TIMEOUT
 
 
 def chosen_hosts() -> list[str]:
@@ -129,11 +132,11 @@ def variants(suite: Unit) -> Iterator[Unit]:
 
 def whole_module(module: discovery.Module) -> list[Unit]:
     # One that does not load, or has no test at all, runs to report that.
-    return [module_unit(module, [module.path])] if module.unmarked or not module.tests else []
+    return [module_unit(module.path, [module.path])] if module.unmarked or not module.tests else []
 
 
-def module_unit(module: discovery.Module, nodes: list[str]) -> Unit:
-    return Unit(module.path, (*discovery.PYTEST, "-m", "not soak", *nodes), timeout(module.path))
+def module_unit(path: str, nodes: list[str]) -> Unit:
+    return Unit(path, (*discovery.PYTEST, "-m", "not soak", *nodes), timeout(path))
 
 
 def node_units(module: discovery.Module) -> Iterator[Unit]:

@@ -11,10 +11,8 @@ from pathlib import Path
 
 from .unit import BUILD, ROOT, SetupError
 
-BUNDLES = (
-    f"{BUILD}/reprisePackageTests.xctest",
-    ".build/acceptance/debug/AcceptancePackageTests.xctest",
-)
+UNIT_BUNDLE = f"{BUILD}/reprisePackageTests.xctest"
+BUNDLES = (UNIT_BUNDLE, ".build/acceptance/debug/AcceptancePackageTests.xctest")
 SWIFT_TESTING = ("--testing-library", "swift-testing")
 PYTEST = (sys.executable, "-BPu", ".ci/units/run_pytest.py")
 LISTING_TIMEOUT = 300

@@ -4,7 +4,7 @@ import argparse
 import shutil
 import time
 
-from . import catalog, command_line, report
+from . import catalog, command_line, quick, report
 from .pool import Pool
 from .result import Result
 from .unit import ROOT, prepare_environment
@@ -15,19 +15,13 @@ LOGS = ROOT / ".build/tests"
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog=".ci/test", description=__doc__)
-    parser.add_argument(
-        "pattern",
-        nargs="?",
-        default="",
-        type=command_line.pattern,
-        help="a regular expression: a unit, Suite/testName, or test_module.py::Class::test_name",
-    )
-    pattern = parser.parse_args().pattern
+    options = parse_arguments()
     began = time.monotonic()
-    prepare_environment()
-    units = catalog.units_to_test(pattern)
-    if not pattern:
+    prepare_environment(quick.SEED if options.quick else None)
+    units = quick.units() if options.quick else catalog.units_to_test(options.pattern)
+    if options.rest:
+        units = quick.rest_of(units)
+    elif not options.pattern:
         shutil.rmtree(LOGS, ignore_errors=True)
 
     pool = Pool(JOBS, LOGS)
@@ -37,17 +31,35 @@ def main() -> int:
         results.append(result)
 
     save_times(results)
-    report.show_slowest(results)
+    if not options.quick:
+        report.show_slowest(results)
     report.show_failures(results)
     report.show_totals(results, time.monotonic() - began)
     if pool.interruption:
         print(f"Interrupted: {len(units) - len(results)} of {len(units)} units have not run.")
+    if options.quick:
+        print(quick.WIDER_TIERS)
     passed = sum(result.passed for result in results)
     failed = sum(result.failed for result in results)
     print(f"{passed} passed, {failed} failed, {sum(result.skipped for result in results)} skipped")
     if pool.interruption:
         return 128 + pool.interruption
     return 0 if passed and not failed else 1
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog=".ci/test", description=__doc__)
+    choice = parser.add_mutually_exclusive_group()
+    choice.add_argument(
+        "pattern",
+        nargs="?",
+        default="",
+        type=command_line.pattern,
+        help="a regular expression: a unit, Suite/testName, or test_module.py::Class::test_name",
+    )
+    choice.add_argument("--quick", action="store_true", help=f"those listed in {quick.LIST}")
+    choice.add_argument("--rest", action="store_true", help="all units not listed there whole")
+    return parser.parse_args()
 
 
 def save_times(results: list[Result]) -> None:

@@ -9,7 +9,7 @@ from enum import IntEnum
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-# Where .ci/build has put the program and the unit tests. make try chooses `debug`.
+# Where .ci/build has put the program and the unit tests. make test and make try choose `debug`.
 BUILD = f".build/{os.environ.get('REPRISE_BUILD') or 'release'}"
 
 
@@ -48,11 +48,11 @@ class Unit:
         return f"{safe}.log" if safe == plain else f"{safe}.{zlib.crc32(plain.encode()):08x}.log"
 
 
-def prepare_environment() -> None:
+def prepare_environment(seed: int | None = None) -> None:
     """Sets what every unit inherits, and enters the repository."""
     program = os.environ.get("REPRISE") or ROOT / BUILD / "reprise"
     os.environ["REPRISE"] = os.path.abspath(program)
-    os.environ["REPRISE_SEED"] = os.environ.get("REPRISE_SEED") or str(int(time.time()))
+    os.environ["REPRISE_SEED"] = os.environ.get("REPRISE_SEED") or str(seed or int(time.time()))
     os.environ["NO_COLOR"] = "1"
     # A unit that calls make is no part of the make that called us.
     for name in ("MAKEFLAGS", "MAKELEVEL", "MFLAGS"):

@@ -1,4 +1,4 @@
-"""What `make test` runs on a real cluster. The tests share one lab, whose boot is not cheap."""
+"""What `make test-all` runs on a real cluster. The tests share one lab, whose boot is not cheap."""
 
 import outages
 import pytest
