@@ -7,6 +7,7 @@ import time
 import unittest
 from datetime import UTC, datetime
 from pathlib import Path
+from unittest import mock
 
 from reprise_patroni.access.dcs import readable
 from reprise_patroni.examine.configuration import forbids_failover
@@ -51,6 +52,12 @@ class Logs(unittest.TestCase):
         ):
             text = f"{old} FATAL:  old\n{new} FATAL:  new\n"
             self.assertEqual(self.errors(text, clock), ["FATAL:  new"], new)
+
+    def test_a_time_without_a_year_is_the_latest_that_has_passed(self):
+        clock = Clock(UTC, "%b %d %T")
+        with mock.patch("time.time", return_value=NOON):
+            for day, days_ago in (("Jul 01", 0), ("Feb 29", 123), ("Dec 31", 183)):
+                self.assertEqual(clock.time_of(f"{day} 12:00:00 x"), NOON - days_ago * 86400, day)
 
     def test_json_and_csv(self):
         times = {"old": "2024-07-01 11:00:00.000 UTC", "new": "2024-07-01 13:00:00.000 UTC"}

@@ -6,6 +6,7 @@ import contextlib
 import csv
 import json
 import re
+import time
 import zoneinfo
 from collections.abc import Iterable, Iterator
 from datetime import datetime, timedelta, timezone, tzinfo
@@ -47,17 +48,17 @@ class Clock(NamedTuple):
             if self.pattern:
                 return self._custom_time(head)
             if found := ISO_TIME.search(head):
-                day, time, utc, hours, minutes = found.groups()
+                day, clock, utc, hours, minutes = found.groups()
                 # A POSIX zone may be called UTC whatever its offset.
                 is_utc = utc == "Z" or (utc and not isinstance(self.zone, timezone))
                 offset = "+00:00" if is_utc else f"{hours}:{minutes or '00'}" if hours else ""
-                return self._seconds(datetime.fromisoformat(f"{day} {time}{offset}"))
+                return self._seconds(datetime.fromisoformat(f"{day} {clock}{offset}"))
             if found := EPOCH.search(head):
                 return float(found[1])
         return None
 
-    def _seconds(self, time: datetime) -> float:
-        return (time if time.tzinfo else time.replace(tzinfo=self.zone)).timestamp()
+    def _seconds(self, moment: datetime) -> float:
+        return (moment if moment.tzinfo else moment.replace(tzinfo=self.zone)).timestamp()
 
     def _custom_time(self, head: str) -> float | None:
         pattern = re.sub("%.", lambda code: SHORTHANDS.get(code[0], code[0]), self.pattern)
@@ -65,8 +66,17 @@ class Clock(NamedTuple):
         shape = "".join(r"[+-]?\w+" if "%" in piece else re.escape(piece) for piece in pieces)
         if not (found := re.search(shape.replace("\\ ", " +"), head)):
             return None
-        time = datetime.strptime(found[0], "".join(pieces))
-        return self._seconds(time.replace(year=datetime.now().year) if time.year == 1900 else time)
+        if {"%Y", "%y", "%G"} & set(pieces):
+            return self._seconds(datetime.strptime(found[0], pattern))
+        # Without a year, it is the latest such time. A day's margin allows for a wrong zone.
+        latest = time.time() + 24 * 3600
+        this_year = time.gmtime(latest).tm_year
+        for year in (this_year, this_year - 1):
+            with contextlib.suppress(ValueError):
+                seconds = self._seconds(datetime.strptime(f"{year} {found[0]}", f"%Y {pattern}"))
+                if seconds <= latest:
+                    return seconds
+        return None
 
 
 def named_zone(name: str) -> tzinfo | None:
