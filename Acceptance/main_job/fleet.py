@@ -9,6 +9,7 @@ import shlex
 import shutil
 import signal
 import subprocess
+import time
 from pathlib import Path
 
 from peers import Host
@@ -39,6 +40,8 @@ class Desk(Place):
         ssh.chmod(0o755)
         home = str(self.directory)
         self.environment.update(HOME=home, TMPDIR=home, PATH=f"{ssh.parent}:{os.environ['PATH']}")
+        # It is about noon there: past midnight, `history` would add a line with the date.
+        self.environment["TZ"] = f"Etc/GMT{time.gmtime().tm_hour - 12:+}"
         self.login = []
 
     def end_runs(self):
