@@ -63,7 +63,9 @@ def turn():
     return TURNS[(int(count.stdout or 0) + int(os.environ.get("REPRISE_SEED") or 0)) % len(TURNS)]
 
 
-def test_option_a_or_c_leaves_a_cluster_on_patroni_3(reported_site, tmp_path):
+def test_option_a_or_c_leaves_a_cluster_on_patroni_3(reported_site, tmp_path, monkeypatch):
+    # The runbooks' default. The matrix shortens it for the cells that are not cured.
+    monkeypatch.setenv("MATRIX_TIMEOUT", "3m")
     option, cause = turn()
     check_cells(cause, [option], tmp_path)
     for host in ("db-master-01", "db-slave-01", "db-slave-02"):
