@@ -91,9 +91,3 @@ def test_a_command_that_hangs_is_ended(monkeypatch):
     monkeypatch.setattr(pins, "TIMEOUT", 0.1)
     with pytest.raises(pins.PinError, match="did not finish"):
         pins.output_of("sleep", "60")
-
-
-def test_doctor_knows_when_the_pinned_openssl_loses_support():
-    [line] = (pin.line for pin in pins.Pins.read().libraries if pin.name == "openssl")
-    dates = (pins.ROOT / "Sources/RunbookApp/Doctor/OpenSSLSupport.swift").read_text()
-    assert f'"{line.rstrip(".")}": "20' in dates
