@@ -172,6 +172,17 @@ import Testing
     }
   }
 
+  @Test func aRequestToAnEarlierOwnerDoesNotReachTheNext() async throws {
+    let file = try await DatabaseStore.open(forWriting: true, at: directory.state)
+    let first = try await file.begin(sampleSource("7f3c"))
+    let approval = try await file.request(.approve(Instance("stop")), of: "7f3c", by: "ada")
+    await first.release()
+    let (second, _) = try await file.takeOver(run: "7f3c")
+    try await second.append([entry(.ownerTook(epoch: 2, process: 1, operator: "root"))])
+    #expect(try await second.requests() == [])
+    #expect(try await file.answer(to: approval) == .refused)
+  }
+
   @Test func aRequestKeepsWhatThePersonSaw() async throws {
     let file = try await DatabaseStore.open(forWriting: true, at: directory.state)
     let journal = try await file.begin(sampleSource("7f3c"))
