@@ -126,3 +126,8 @@ def test_clean_without_root_removes_the_build_and_fails_for_the_rest(machine):
     script = f"chown -R nobody .; if {AS_NOBODY} make clean; then exit 1; fi"
     rest = {*OURS.split()[1:], *OTHERS.split(), "/tmp/patroni-1", "sleep"}
     assert set(machine(USED + script, REMAINS)) == rest
+
+
+def test_clean_removes_nothing_while_a_lab_fills_its_cache(machine):
+    script = "if flock /var/cache/reprise-lab/lock-cache make clean; then exit 1; fi"
+    assert set(machine(USED + script, REMAINS)) >= {*OURS.split(), "sleep"}
