@@ -52,6 +52,8 @@ chmod 755 server/etc/init.d/server server/DEBIAN/postinst
 package server ''
 package renamed $'Depends: server\nProvides: libcmark-dev'
 dpkg-scanpackages . >Packages
+# Hooks and triggers would rebuild the caches, which takes most of a minute.
+rm -rf /etc/apt/apt.conf.d/* /var/lib/dpkg/triggers/File
 rm -rf /etc/apt/sources.list.d/* /usr/sbin/{policy-rc.d,runlevel}
 printf '#!/bin/sh\necho N 2\n' >/usr/sbin/runlevel && chmod 755 /usr/sbin/runlevel
 [ -e /sbin/init ] || touch /sbin/init
