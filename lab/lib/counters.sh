@@ -28,7 +28,8 @@ WRAPPER
 }
 
 # counts RUN: what was done to containers, images and volumes of all members and how often, however
-# often it was looked at. Names that differ from run to run are made equal.
+# often it was looked at. Names that differ from run to run are made equal, and so are the files of
+# a member's Raft state, which gains a dump when it has run long enough.
 counts() {
   local host
   {
@@ -37,7 +38,8 @@ counts() {
     done
     in_host install-01 grep -x install-script "$COUNTED"
   } | sed -E "s/$1/RUN/g; s|/tmp/tmp\.[A-Za-z0-9]+|/tmp/tmp.X|g; s/ +$//" |
-    sed -E 's|(failed-RUN/[^/ ]+)-[A-Za-z0-9]{6}/|\1/|; s|(kept-files/RUN/)[0-9]+-[0-9]+|\1X|g' |
+    sed -E 's|(failed-RUN/[^/ ]+)-[A-Za-z0-9]{6}([/ ])|\1\2|; s|(kept-files/RUN/)[0-9]+-[0-9]+|\1X|g' |
+    sed -E 's/(:7000)\.[a-z0-9.]+/\1.X/g; s/( [^ ]+:7000\.X)\1+/\1/g' |
     awk '
       $1 == "docker" {
         if ($2 ~ /^(stop|start|kill|rm|rename|rmi|tag|build)$/ || /^docker run -d/) print
