@@ -4,6 +4,7 @@ import os
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from reprise_patroni.postgres import handover
 from reprise_patroni.refusal import Refusal
@@ -60,6 +61,7 @@ class Handover(unittest.TestCase):
         source, copy = self.home / "source", self.home / "copy"
         source.write_text("one")
         written = source.stat().st_mtime_ns
+        self.enterContext(mock.patch("time.time_ns", return_value=written))
         handover.refresh(str(source), str(copy))
         # A write within the clock's resolution.
         source.write_text("two")
