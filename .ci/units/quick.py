@@ -37,7 +37,7 @@ def rest_of(everything: list[Unit]) -> list[Unit]:
 
 
 def entries() -> dict[str, list[str]]:
-    """Each listed unit with its chosen test functions. None means all."""
+    """Each listed unit with its chosen test functions. An empty list means all."""
     found: dict[str, list[str]] = {}
     for line in (ROOT / LIST).read_text().splitlines():
         if words := line.partition("#")[0].split():
