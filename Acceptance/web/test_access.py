@@ -21,7 +21,8 @@ def write(status):
     return (401, 401, 403, 404, 403, status)
 
 
-DECISIONS = "answer stop cancel resume rollback close accept rerun skip-rollback continue".split()
+DECISIONS = """answer stop cancel resume rollback close accept rerun skip-rollback continue
+  rewind""".split()
 PAGES = """/step?step=a /history /report /graph /graph.svg /output?task=a /download?task=a /events
   /log?step=a""".split()
 RESOURCES = "/tasks /history /events /report /rollback /output?task=a".split()
@@ -55,6 +56,7 @@ ROUTES = {
             "rerun?task=go",
             "skip-rollback?task=go",
             "continue?without=db",
+            "rewind?task=nothing",
         )
     },
     **{("POST", f"/run/RUN/{name}"): write(303) for name in DECISIONS},
@@ -90,7 +92,7 @@ def roles_for(method, route):
         return {"approve"}
     return (
         {"force"}
-        if name in ("accept", "rerun", "skip-rollback", "continue")
+        if name in ("accept", "rerun", "skip-rollback", "continue", "rewind")
         else {"operate", "force"}
     )
 
@@ -98,7 +100,7 @@ def roles_for(method, route):
 def request_body(path, secret):
     name = path.split("?")[0].rsplit("/", 1)[1]
     fields = {"seen": "0"} if name in DECISIONS else {"runbook": "work"}
-    if name in ("answer", "accept", "rerun", "skip-rollback"):
+    if name in ("answer", "accept", "rerun", "skip-rollback", "rewind"):
         fields["task"] = "go"
     if name == "answer":
         fields["answer"] = "yes"

@@ -23,6 +23,9 @@ package struct AdoptionReview: Sendable {
   /// The tasks, by their new names, whose action stands and whose edited checks start afresh.
   private(set) var rechecked: [TaskID] = []
 
+  /// The same for those that had failed a check.
+  private(set) var retriedChecks: [TaskID] = []
+
   private(set) var reopenedPhases: [Instance] = []
 
   /// What rollbacks will get as their actions had it, although the edit changes it.
@@ -202,7 +205,13 @@ package struct AdoptionReview: Sendable {
           open.append(task.id)
         }
       // Accepting a step that the difference lists is no mistake, even if nothing depends on it.
-      case .free: if task.isUndoneWell { used.formUnion(accepted.filter { $0.fits(task.id) }) }
+      case .free:
+        if task.isUndoneWell { used.formUnion(accepted.filter { $0.fits(task.id) }) }
+        if case .failed(.check)? = task.outcome, isEdited, changesOnlyChecks, !startsAgain(task.id),
+          ByHand.hasActed(task.id, in: state), state.index.step(step)?.changesHost == true
+        {
+          retriedChecks.append(renamed)
+        }
       case .underway: problems.append(.underway(task.id))
       case .inDoubt: if !isNamed(task.id, isGone: isGone) { problems.append(.inDoubt(task.id)) }
       // Its code has yet to run.
@@ -324,7 +333,7 @@ package struct AdoptionReview: Sendable {
   private mutating func checkDelegates() {
     let new = RunState(plan: adoption.plan, binding: adoption.binding)
     guard !new.index.delegates.isEmpty || !state.pinnedSites.isEmpty else { return }
-    for step in Set(state.attempts.values.map(\.task.step)).sorted()
+    for step in Set(state.tasks.values.filter { !$0.attempts.isEmpty }.map(\.id.step)).sorted()
     where new.index.step(newName(of: step)) != nil && new.delegate(of: newName(of: step)) != state.pinnedSites[step] {
       problems.append(.redelegated(step))
     }

@@ -8,6 +8,8 @@ package struct RunOpening: Sendable {
   package var facts: [Fact]
   /// Failed tasks that are tried again: the operator is told their names.
   package var reopened: [TaskID] = []
+  /// Failed tasks of which only the checks run again.
+  package var rechecked: [TaskID] = []
   /// Steps that the operator approved but that the run has not reached yet.
   package var notAsked: [StepPath] = []
 
@@ -76,44 +78,50 @@ package struct RunOpening: Sendable {
     case .succeeded?: throw .isDone
     case .rolledBack?: throw .isRolledBack
     case .closed?: throw .isClosed
-    case .failed? where state.isDeadEnd && resumeOptions.review == nil: throw .isDeadEnd
+    case .failed? where state.isDeadEnd && resumeOptions.review == nil && resumeOptions.correction == nil: throw .isDeadEnd
     case .failed?, .cancelled?, .rollbackFailed?, nil: break
     }
-    if let review = resumeOptions.review, !review.isSettled { throw .cannotAdopt }
+    if resumeOptions.correction?.isSettled == false || resumeOptions.review?.isSettled == false { throw .cannotAdopt }
     if let (name, steps) = resumeOptions.unclear { throw .noOneQuestion(name, steps: steps) }
     if let seen = resumeOptions.seen, let step = resumeOptions.approved.first,
       state.mark(of: Instance(step)) != seen
     {
       throw .questionChanged(step)
     }
-    let settled = try decisions(resumeOptions)
+    let (settled, ended) = try decisions(resumeOptions)
     let skipped = try skippedRollbacks(resumeOptions.skippedRollbacks)
     // A run that was interrupted while failing first finishes failing; nothing is retried yet.
     var triesAgain = state.outcome != nil || state.isTriedAgain
     // A standby keeps the previous owner's `--limit`.
     takeOver(
       opener, only: resumeOptions.only ?? (opener.isStandby ? state.owner.only?.sorted() : nil))
+    if state.corrections.awaitsAdoption, let pending = state.corrections.pendingAdoption { adopt(pending, opener) }
     for event in state.abandoning(resumeOptions.without, by: opener.operator) { record(event, opener) }
     for id in skipped { record(.rollbackSkipped(id, by: opener.operator), opener) }
     for scope in state.scopesToReopen { record(.scopeReopened(scope), opener) }
-    if let review = resumeOptions.review, !review.difference.isEmpty {
-      for feature in review.adoption.plan.features + review.adoption.binding.features { record(.featureUsed(feature), opener) }
-      record(.adopted(review.adoption), opener)
-      for phase in review.reopenedPhases where self.state.leftOutScopes.contains(phase) { record(.conditionReopened(phase), opener) }
-      for id in review.rechecked { record(.roundBegun(id, .outputs), opener) }
-      // An operator who edits the runbook of a failing run wants the failed tasks retried.
-      if state.inFlight.isEmpty { triesAgain = true }
+    let outdated = (resumeOptions.correction?.outdated ?? [])
+      + (ended.rerun.isEmpty ? [] : Stretch(after: Set(ended.rerun.map(\.instance)), in: state).starts)
+    if !outdated.isEmpty { record(.resultsKept(from: outdated), opener) }
+    // An operator who corrects a failing run wants the failed tasks retried.
+    if correct(resumeOptions, opener), state.inFlight.isEmpty { triesAgain = true }
+    let renamed = StepRenaming(names: self.state.corrections.pendingAdoption == nil ? resumeOptions.adoption?.adoption.renamed ?? [:] : [:])
+    for id in (ended.rerun + ended.readers).withoutRepeats.map({ renamed($0) })
+    where self.state.tasks[id]?.hasSucceeded == true && !self.state.isUndone(id) {
+      record(.taskReopened(id, by: opener.operator), opener)
+    }
+    let checked = Set(ended.accepted.map { renamed($0) } + (resumeOptions.review?.retriedChecks ?? []))
+    for id in checked.intersection(self.state.reinstated).sorted(by: { $0.description < $1.description }) {
+      record(.checksRetried(id, by: opener.operator), opener)
     }
     // An interrupted cancel is completed first, without retrying anything.
     let isCancelling = self.state.cancelledBy != nil
     let failed = self.state.reopenable.filter {
       !isCancelling
-        && (triesAgain || self.state.tasks[$0]?.wasCancelled ?? false || Participation(of: $0, in: self.state).isGone)
+        && (triesAgain || checked.contains($0) || self.state.tasks[$0]?.wasCancelled ?? false || Participation(of: $0, in: self.state).isGone)
     }
     takeLocks(opener)
     for (name, decision) in settled where !skipped.contains(name) {
-      var id = name
-      id.step = resumeOptions.review?.adoption.renamed[id.step] ?? id.step
+      let id = renamed(name)
       // Its host was left behind, or the adopted runbook has dropped it.
       let isDropped = self.state.tasks[id].map { $0.outcome == .abandoned && !$0.isBeingUndone } ?? false
       if isDropped || self.state.isLeftBehind(id) { continue }
@@ -131,15 +139,14 @@ package struct RunOpening: Sendable {
     var looks: Set<TaskID> = failed.isEmpty ? [] : Set(self.state.looksAtLaggingHosts)
     for id in failed where self.state.tasks[id]?.hasFailed ?? false {
       looks.formUnion(self.state.looks(after: id))
-      record(
-        self.state.isBeyondRetry(id) ? .taskEnded(id, .abandoned) : .taskReopened(id, by: opener.operator),
-        opener)
-      reopened.append(id)
+      let retry: Event = checked.contains(id) ? .checksRetried(id, by: opener.operator) : .taskReopened(id, by: opener.operator)
+      record(self.state.isBeyondRetry(id) ? .taskEnded(id, .abandoned) : retry, opener)
+      if checked.contains(id) { rechecked.append(id) } else { reopened.append(id) }
     }
     for id in looks.sorted(by: { $0.description < $1.description }) {
       record(.taskReopened(id, by: opener.operator), opener)
     }
-    for instance in self.state.leftOut(after: reopened) {
+    for instance in self.state.leftOut(after: reopened + rechecked) {
       record(.conditionReopened(instance), opener)
     }
     // Approval may come in advance, while the checks before the `confirm` are still pending.
@@ -154,6 +161,42 @@ package struct RunOpening: Sendable {
     }
     let answered = Set(self.state.tasks.values.filter { $0.confirmedBy != nil }.map(\.id.step))
     notAsked = resumeOptions.approved.filter { !answered.contains($0) }
+  }
+
+  /// Notes that the run goes on although these files were corrected after it had uploaded them.
+  package mutating func keep(_ files: [UploadedFile]) {
+    let ids = files.flatMap(\.tasks).filter { !state.corrections.outdatedTasks.contains($0) && !state.isUndone($0) }
+    guard !ids.isEmpty, let time = facts.last?.time else { return }
+    let fact = Fact(time: time, event: .resultsKept(from: Stretch(from: ids.map(\.instance), in: state.index).starts))
+    state.apply(fact)
+    facts.append(fact)
+  }
+
+  /// Starts the rewind, or adopts the edit. Returns false if there is neither.
+  private mutating func correct(_ resumeOptions: ResumeOptions, _ opener: Opener) -> Bool {
+    if let correction = resumeOptions.correction, let rewind = correction.rewind {
+      if let repair = correction.repair { adopt(repair, opener) }
+      record(.rewindStarted(rewind), opener)
+      // With nothing to undo or wait for, one owner can do it all.
+      guard let plan = correction.offer.rewinding?.plan, plan.undone.isEmpty, state.reinstated.isEmpty,
+        plan.stretch.tasks(in: state).allSatisfy({ $0.outcome != nil || $0.phase == .toCome })
+      else { return true }
+      record(.rewindEnded, opener)
+      if let adoption = rewind.adoption { adopt(adoption, opener) }
+      return true
+    }
+    guard let review = resumeOptions.review, !review.difference.isEmpty else { return false }
+    adopt(review.adoption, opener)
+    for phase in review.reopenedPhases where state.leftOutScopes.contains(phase) { record(.conditionReopened(phase), opener) }
+    for id in review.rechecked { record(.roundBegun(id, .outputs), opener) }
+    return true
+  }
+
+  private mutating func adopt(_ adoption: Adoption, _ opener: Opener) {
+    let entered = Divergence.renamedPhases(of: state, by: adoption)
+    for feature in adoption.plan.features + adoption.binding.features { record(.featureUsed(feature), opener) }
+    record(.adopted(adoption), opener)
+    for phase in entered { record(.scopeEntered(phase), opener) }
   }
 
   private mutating func takeOver(_ opener: Opener, only: [String]? = nil) {
@@ -194,11 +237,13 @@ package struct RunOpening: Sendable {
     return skippable.filter(chosen.contains)
   }
 
-  /// Matches `--accept` and `--rerun` to the tasks in doubt.
+  /// Matches `--accept` and `--rerun` to the tasks in doubt, or else to those that have ended.
   private func decisions(
     _ resumeOptions: ResumeOptions
-  ) throws(ResumeProblem) -> [(TaskID, DoubtDecision)] {
+  ) throws(ResumeProblem) -> ([(TaskID, DoubtDecision)], EndedTaskWishes) {
     let doubts = state.unsettled
+    let used = resumeOptions.correction?.used ?? resumeOptions.review?.used ?? []
+    var others: [DoubtDecision: [TaskName]] = [:]
     var wishes: [TaskID: [(name: TaskName, decision: DoubtDecision)]] = [:]
     for (names, decision) in [
       (resumeOptions.accepted, DoubtDecision.accept), (resumeOptions.rerun, .rerun),
@@ -209,9 +254,7 @@ package struct RunOpening: Sendable {
         if steps.count > 1 { throw .ambiguous(name, steps: steps.sorted()) }
         // Every resume repeats a lasting discovery anyway.
         let isRepeated = decision == .rerun && !name.fitting(state.lastingDiscoveries()).isEmpty
-        if named.isEmpty, !isRepeated, !(resumeOptions.review?.used.contains(name) ?? false) {
-          throw .noSuchDoubt(name, doubts: doubts)
-        }
+        if named.isEmpty, !isRepeated, !used.contains(name) { others[decision, default: []].append(name) }
         for id in named { wishes[id, default: []].append((name, decision)) }
       }
     }
@@ -224,7 +267,7 @@ package struct RunOpening: Sendable {
       if decisions.count > 1 { throw .contradiction(id) }
       if let decision = decisions.first { result.append((id, decision)) }
     }
-    return result
+    return (result, try EndedTaskWishes(rerun: others[.rerun] ?? [], accepted: others[.accept] ?? [], in: state))
   }
 }
 
@@ -244,13 +287,27 @@ package struct ResumeOptions: Sendable {
   package var without: [String] = []
   /// The mark of the approved question as the operator saw it.
   package var seen: String?
-  /// The edited runbook to adopt.
+  /// The edited runbook to adopt, keeping what is finished.
   package var review: AdoptionReview?
+  package var correction: CorrectionReview? {
+    didSet { review = correction?.rewind == nil ? correction?.adoption : nil }
+  }
+
+  fileprivate var adoption: AdoptionReview? { review ?? correction?.adoption }
 
   package init() {}
 
   package func ignores(_ safeguard: Safeguard) -> Bool {
     overrides.contains(safeguard) || ignoresDrift && Safeguard.drift.contains(safeguard)
+  }
+}
+
+extension ResumeOptions {
+  /// For the owner that goes on after a rewind. The operator's one command covers both.
+  package init(afterRewindOf state: RunState) {
+    self.init()
+    only = state.owner.only?.sorted()
+    overrides = state.owner.overrides.intersection(Safeguard.drift).subtracting([.missedStep])
   }
 }
 
@@ -274,6 +331,8 @@ package enum ResumeProblem: Error, Hashable, Sendable {
   case mayNotAnswer(StepPath)
   /// The step's question is not the one that the operator saw.
   case questionChanged(StepPath)
+  /// The skipped place has a guard, and its condition reads an output of the step to rerun.
+  case bypassesGuard(String, rerun: StepPath)
   /// The review of the edited runbook says why.
   case cannotAdopt
 }

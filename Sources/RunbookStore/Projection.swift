@@ -42,6 +42,7 @@ enum Projection {
       .outputSet, .outputHeld, .outputLost, .outputUnreadable, .taskEnded, .rollbackTaskEnded,
       .doubtRaised, .rechecked, .compared, .rollbackContinued,
       .confirmed, .denied, .doubtSettled, .rollbackSkipped, .taskReopened, .conditionReopened,
+      .rewindStarted, .rewindEnded, .resultsKept, .taskReinstated, .checksRetried,
       .overridden, .filesRead, .waitEnded, .approvalLapsed,
       .driftIgnored, .answered, .rediscovered, .refreshed, .roundBegun, .questionAsked, .rollbackHalted, .scopeReopened, .noReturnOverridden:
       break

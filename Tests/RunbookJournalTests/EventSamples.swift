@@ -251,6 +251,15 @@ enum EventSamples {
         plan: sampleSource("7f3c").plan, binding: sampleSource("7f3c").binding,
         sources: ["a.runbook": "runbook a {}\n"], renamed: ["a": "b", "c/\"d\"": "e"],
         opened: ["x"], rerun: [task, local], inventory: "/srv/a.tsv", by: "root")),
+    .rewindStarted(Rewind(places: [instance], kept: [task], by: "root")),
+    .rewindStarted(
+      Rewind(
+        places: [instance],
+        adoption: Adoption(
+          plan: sampleSource("7f3c").plan, binding: sampleSource("7f3c").binding, sources: [:], by: "root"),
+        by: "root")),
+    .rewindEnded, .ownerLeft(.rewound), .resultsKept(from: [instance]), .taskReinstated(task),
+    .checksRetried(task, by: "root"),
     .locksTaken(["patroni:a", "b"]), .hostLocked(host: "db-1"),
     .hostUnlocked(host: "db-1", problem: nil),
     .hostUnlocked(host: "db-2", problem: "rm: Device or resource busy"),

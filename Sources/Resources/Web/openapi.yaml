@@ -400,6 +400,26 @@ paths:
       summary: Leave the change of a task whose rollback is stuck, and resume
       requestBody: {$ref: "#/components/requestBodies/SeenTask"}
       responses: *decided
+  /runs/{run}/rewind:
+    parameters: *run
+    post:
+      operationId: rewind
+      summary: Undo a stopped run back to a step, and go forward again
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [seen, task]
+              additionalProperties: false
+              properties:
+                seen: {$ref: "#/components/schemas/Revision"}
+                task: {$ref: "#/components/schemas/Task"}
+                repeatIrreversible: {type: boolean, description: "Run the `no rollback` steps in the way again. Without it, such a step refuses the rewind."}
+                override: {type: array, minItems: 1, items: {enum: [window, freeze]}}
+                secrets: {$ref: "#/components/schemas/Secrets"}
+      responses: *decided
   /runs/{run}/continue:
     parameters: *run
     post:
@@ -716,6 +736,10 @@ components:
             notAppliedYet:
               type: array
               description: Likewise, the `apply` steps whose files have changed
+              items: {$ref: "#/components/schemas/Task"}
+            fromBeforeCorrection:
+              type: array
+              description: Tasks and skipped steps that a successful run has kept from before a correction
               items: {$ref: "#/components/schemas/Task"}
             leftHalfDone:
               type: array

@@ -22,6 +22,7 @@ package struct EditedRunbook: Sendable {
   package static func of(
     _ state: RunState, inputs given: [String: String], inventory: String?, runsAnsible: Bool = true
   ) throws(CommandError) -> EditedRunbook {
+    let state = state.corrected
     let (loaded, environment) = (try loaded(for: state), try Environment.of(state))
     // Only an adoption runs programs to look at an edit.
     let provenance = runsAnsible ? Provenance(of: loaded) : nil
@@ -49,6 +50,13 @@ package struct EditedRunbook: Sendable {
       warnings: warnings, provenance: provenance)
   }
 
+  var adoption: Adoption {
+    var adoption = Adoption(
+      plan: plan, binding: binding, sources: sources, inventory: inventory, by: Person.current.description)
+    adoption.provenance = provenance
+    return adoption
+  }
+
   package func review(
     _ state: RunState, rerun: [TaskName], accepted: [TaskName], without: [String] = []
   ) -> AdoptionReview {
@@ -57,11 +65,6 @@ package struct EditedRunbook: Sendable {
       accepted: accepted, without: without, by: Person.current.description)
     review.note(provenance)
     return review
-  }
-
-  /// Identifies the changes that a person has seen, for `--seen`.
-  package func mark(of review: AdoptionReview) -> String {
-    Mark.of([String(describing: review.difference)] + sources.values.sorted() + binding.hosts.map(\.account))
   }
 
   static func loaded(for state: RunState) throws(CommandError) -> RunbookDirectory.Loaded {

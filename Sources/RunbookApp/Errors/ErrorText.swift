@@ -57,7 +57,7 @@ package struct ErrorText {
       return text(
         "no task of run \(run) matching `\(name)` is in doubt",
         doubts.isEmpty
-          ? "no task is in doubt; continue with `\(commands.resume(run))`"
+          ? "--rerun also takes a finished step, and --accept one whose action has failed; otherwise continue with `\(commands.resume(run))`"
           : "in doubt: " + Words.list(doubts.map(\.name), most: 8))
     case .cannotAdopt(let problems, let run):
       return problems.map { text($0, run: run) }.joined()

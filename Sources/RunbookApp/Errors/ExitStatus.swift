@@ -30,7 +30,7 @@ package enum ExitStatus: Int32 {
     case .stopped(.superseded), .stopped(.lockHeld): self = .locked
     case .stopped(.detached), .stopped(.inDoubt), .stopped(.waitingForPerson), .stopped(.denied),
       .stopped(.drifted), .stopped(.queued), .stopped(.lacking),
-      .stopped(.copied), .stopped(.answered), .stopped(.blackout):
+      .stopped(.copied), .stopped(.answered), .stopped(.rewound), .stopped(.blackout):
       self = .stopped
     case .journalFailed(let error): self.init(error)
     }

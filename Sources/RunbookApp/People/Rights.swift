@@ -19,7 +19,7 @@ package enum Role: String, CaseIterable, Sendable {
     case .stop, .cancel, .close, .resumeOnAllHosts: self = .operate
     case .resume(ignoresDrift: let isForced), .rollback(pastPointOfNoReturn: let isForced):
       self = isForced ? .force : .operate
-    case .accept, .rerun, .skipRollback, .without, .continueWithout: self = .force
+    case .accept, .rerun, .skipRollback, .without, .continueWithout, .rewind: self = .force
     }
   }
 

@@ -192,9 +192,11 @@ import RunbookSystem
       throw Refusal.notAvailable
     }
     _ = try launcher.inputs(of: state.identity, for: guest)
+    let files = await RunCorrection.changedFiles(of: state)
     return try await blocking {
       Result {
-        try InputCorrection(of: run, state, inputs: inputs, choices: choices, guest: guest)
+        try InputCorrection(
+          of: run, state, inputs: inputs, choices: choices, changedFiles: files, guest: guest)
       }
     }.get()
   }

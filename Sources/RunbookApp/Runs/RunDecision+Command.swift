@@ -1,4 +1,5 @@
 import RunbookCore
+import RunbookEngine
 import RunbookReport
 
 /// Carrying a decision out.
@@ -7,6 +8,11 @@ extension RunDecision {
   func applies(to run: RunSummary, _ state: RunState) -> Bool {
     let all = Self.available(for: run, state)
     switch self {
+    case .accept(let task) where !task.fitting(ByHand.tasks(in: state)).isEmpty:
+      return all.contains(.resume(ignoresDrift: false))
+    case .rewind(_, let repeatsIrreversible):
+      guard let offer = rewindOffer(for: run, state) else { return false }
+      return repeatsIrreversible || offer.rewinding?.rerun.isEmpty == true
     case .accept(let task), .rerun(let task):
       return all.contains { $0.name == name } && !task.fitting(state.unsettled).isEmpty
     case .skipRollback(let task):
@@ -19,13 +25,24 @@ extension RunDecision {
     }
   }
 
+  /// What a rewind would do; nil if this is none, or the run can't go back there.
+  package func rewindOffer(for run: RunSummary, _ state: RunState) -> CorrectionOffer? {
+    run.owner == nil && !run.isOver && state.copiedTo == nil ? rewindOffer(in: state) : nil
+  }
+
+  private func rewindOffer(in state: RunState) -> CorrectionOffer? {
+    guard case .rewind(let step, _) = self else { return nil }
+    let review = CorrectionReview(state, adopting: nil, wish: .init(target: step), by: "")
+    return review.refusal == nil && review.offer.rewinding != nil ? review.offer : nil
+  }
+
   /// Whether the `overridden by` files decide how far it rolls back. A resume continues a halted rollback if
   /// they exist.
   func obeysOverrideFiles(in state: RunState) -> Bool {
     switch self {
     case .rollback(let isPast): !isPast
     case .resume, .resumeOnAllHosts, .accept, .rerun, .skipRollback: state.isRollbackHalted
-    case .stop, .cancel, .close, .continueWithout: false
+    case .stop, .cancel, .close, .continueWithout, .rewind: false
     case .without(_, let decision): decision.obeysOverrideFiles(in: state)
     }
   }
@@ -40,6 +57,9 @@ extension RunDecision {
     case .resumeOnAllHosts: return [name]
     case .accept(let task), .rerun(let task), .skipRollback(let task):
       return ["resume", "--\(name)=\(task)"] + limit
+    case .rewind(let step, _):
+      let repeated = rewindOffer(in: state)?.rewinding?.rerun ?? []
+      return ["resume", "--rewind-to=\(step)", "--yes"] + repeated.map { "--rerun=" + $0 } + limit
     case .continueWithout(let hosts):
       return Self.without(hosts, .resume(ignoresDrift: false)).arguments(for: state)
     case .without(let hosts, let decision):
@@ -55,7 +75,7 @@ extension Safeguard {
   package static func overridable(by command: String) -> [Safeguard] {
     switch command {
     case "run": [.skippedGuard, .shortList] + calendar
-    case "accept", "rerun", "skip-rollback": calendar
+    case "accept", "rerun", "skip-rollback", "rewind": calendar
     case "resume": allCases.filter { $0 != .laterRuns }
     case "rollback": [.reinstalledHost, .rollbackLock, .lostCopy, .laterRuns]
     default: []

@@ -333,7 +333,7 @@ extension RunState {
   }
 
   /// The `when` and `where` of a step or phase, and the values of the inputs that they read.
-  fileprivate func conditions(of name: String) -> [Expression?]? {
+  func conditions(of name: String) -> [Expression?]? {
     guard let node = index.node(named: name) else { return nil }
     let (all, environment): ([Expression?], Int?) =
       switch index[node].kind {

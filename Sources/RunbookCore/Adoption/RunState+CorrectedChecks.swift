@@ -3,11 +3,9 @@ extension RunState {
   func changesOnlyChecks(of path: StepPath, from old: StepPath, in before: RunState) -> Bool {
     let (step, former) = (stepWithoutChecks(path), before.stepWithoutChecks(old))
     guard let step, let former else { return step == former }
-    let (was, becomes) = before.facets.of(former, and: step, in: facets)
+    let (was, becomes) = StepFacets(before).of(former, and: step, in: StepFacets(self))
     return was == becomes
   }
-
-  private var facets: StepFacets { StepFacets(plan: plan, binding: binding, index: index) }
 
   private func stepWithoutChecks(_ path: StepPath) -> Step? {
     guard var step = index.step(path) else { return nil }

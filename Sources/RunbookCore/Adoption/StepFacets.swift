@@ -133,7 +133,7 @@ struct StepFacets {
   }
 
   /// Describes a group, with its hosts if they are known before the run.
-  private func text(of group: GroupID) -> String {
+  func text(of group: GroupID) -> String {
     guard let declaration = plan.group(group) else { return group }
     switch declaration.selection {
     case .found(let within, let output):
@@ -166,14 +166,17 @@ struct StepFacets {
 
   // MARK: - Names
 
-  /// The meanings of the names that the step mentions: a changed input default changes the step too.
+  /// The meanings of the names that the step reads, also through `shell`: a changed input default changes the step too.
   private func names(in step: Step, _ contents: StepContents) -> [Facet] {
     guard step.environment < plan.environments.count else { return [] }
     let table = plan.environments[step.environment]
     let words = contents.names
     var facets: [Facet] = []
+    let reads = StepReads(step, table)
+    let inScripts = reads.readByScripts(Set(table.meanings.keys).intersection(binding.inputs.keys), in: plan)
     for (name, meaning) in table.meanings.sorted(by: { $0.key < $1.key }) {
-      guard NameTable.forms(of: name).contains(where: words.contains) else { continue }
+      let isRead = NameTable.forms(of: name).contains { words.contains($0) || reads.reads($0, evenWithFallback: true) }
+      guard isRead || inScripts.contains(name) else { continue }
       facets.append(Facet("$" + name, text(of: meaning)))
       // The list has a line for each host of the steps that set the output.
       if case .output(let output) = meaning, output.isByHost, words.contains(name + "_by_host") {

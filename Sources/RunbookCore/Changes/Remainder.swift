@@ -1,5 +1,5 @@
 /// Something that the rollback of a task has left on its host, although it has ended.
-package struct Remainder: Hashable, Sendable {
+package struct Remainder: Codable, Hashable, Sendable {
   package enum Cause: Codable, Hashable, Sendable {
     /// The rollback's code has exited with `$reprise_partly` in this attempt. Its last lines say what remains.
     case admitted(AttemptKey)
@@ -11,6 +11,8 @@ package struct Remainder: Hashable, Sendable {
     case keptAsChanged
     /// The files are restored, but the `apply` with this first line no longer follows the step.
     case notApplied(String)
+    /// A rewind could not undo the task, for this reason.
+    case beforeRewind(String)
   }
 
   /// `$reprise_partly`. It has this meaning only for built-in actions, and for code that names the variable.
@@ -23,12 +25,12 @@ package struct Remainder: Hashable, Sendable {
   package var attempt: AttemptKey? {
     switch cause {
     case .admitted(let key), .failedToo(let key): key
-    case .lacksOutput, .keptAsChanged, .notApplied: nil
+    case .lacksOutput, .keptAsChanged, .notApplied, .beforeRewind: nil
     }
   }
 
   package static func all(in state: RunState) -> [Remainder] {
-    state.tasks { !$0.changeLog.remainders.isEmpty }.sorted {
+    state.corrections.remainders + state.tasks { !$0.changeLog.remainders.isEmpty }.sorted {
       $0.id.description < $1.id.description
     }
     .flatMap { task in task.changeLog.remainders.map { Remainder(task: task.id, cause: $0) } }

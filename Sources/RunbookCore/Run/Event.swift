@@ -73,6 +73,12 @@ package enum Event: Hashable, Sendable {
   case rollbackHalted(Instance, at: StepPath)
   /// Past a point of no return, a resume runs a rolled back scope forward again. See `ScopeReopening`.
   case scopeReopened(Instance)
+  /// The run goes back. It replaces a rewind that is underway.
+  indirect case rewindStarted(Rewind)
+  /// Everything from the rewind's places on is undone, and the run forgets it.
+  case rewindEnded
+  /// The results from these places on predate a correction, and stay.
+  case resultsKept(from: [Instance])
 
   // Tasks and attempts.
   case attemptStarted(TaskID, Attempt)
@@ -102,6 +108,10 @@ package enum Event: Hashable, Sendable {
   case rollbackTaskEnded(TaskID, TaskOutcome)
   /// The rollback that has just ended undid only these attempts. It runs again for the task's other changes.
   case rollbackContinued(TaskID, undone: [AttemptKey])
+  /// A rollback makes a temporary change again, to undo others inside it. See `Reinstatement`.
+  case taskReinstated(TaskID)
+  /// A failed task has its checks asked again, without its action: they were corrected, or an operator has finished it.
+  case checksRetried(TaskID, by: String)
   /// The outcome can't be known; the check or a person decides.
   case doubtRaised(TaskID, Doubt)
   /// A resume repeated the lasting checks of a task that had succeeded.
@@ -252,6 +262,8 @@ package enum StopReason: Codable, Hashable, Sendable {
   case copied(to: String)
   /// Its last open question was answered while no process drove it. `serve` or `standby` continues it.
   case answered
+  /// A rewind has undone its steps. The next owner adopts the edited runbook.
+  case rewound
   /// It would have continued outside its environment's windows, or during a freeze.
   indirect case blackout(Blackout)
 }

@@ -142,6 +142,8 @@ package struct Owner: Codable, Sendable {
 
   mutating func dropRechecks(of ids: Set<TaskID>) { toRecheck.subtract(ids) }
 
+  mutating func forgetDrift(of ids: Set<TaskID>) { drifted = drifted.filter { !ids.contains($0.key) } }
+
   mutating func hold(_ slot: OutputSlot) {
     heldOutputs.insert(slot)
     lostOutputs[slot] = nil

@@ -21,6 +21,7 @@ extension RunState {
     var attemptLedger: AttemptLedger = .init()
     var outputLedger: OutputLedger = .init()
     var proposalLedger: ProposalLedger = .init()
+    var corrections: CorrectionLedger = .init()
     var cache: ScheduleCache = .init()
     /// Set only in the copy from which one rollback takes its values.
     var undoing: ChangeRecord?

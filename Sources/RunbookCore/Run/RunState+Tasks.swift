@@ -116,8 +116,9 @@ extension RunState {
   }
 
   /// Whether a rollback has started for a scope around the task. A scope around a `rolling`
-  /// covers all batches. A rollback that has halted at a point of no return does not count.
+  /// covers all batches. A rollback that has halted at a point of no return does not count; a rewind does.
   package func isUndone(_ id: TaskID) -> Bool {
+    if corrections.stretch(in: index)?.contains(id.instance) == true { return true }
     guard !rollbacks.isEmpty else { return false }
     var node = index.node(of: id.step)
     while let scope = node {
@@ -142,7 +143,7 @@ extension RunState {
   /// or `first of`, only those that were cancelled, or that have held the rollback back.
   package var reopenable: [TaskID] {
     tasks.values.filter { task in
-      guard task.hasFailed, case .none = task.undo, !isUndone(task.id),
+      guard task.hasFailed, case .none = task.undo, !isUndone(task.id), !reinstated.contains(task.id),
         index.step(task.id.step) != nil
       else { return false }
       if task.wasCancelled || awaitsOperator(task.id) { return true }
@@ -156,6 +157,14 @@ extension RunState {
     }.map(\.id).sorted { $0.description < $1.description }
   }
 
+  /// Whether the task has an action, and every attempt of it has left the host as it was.
+  func hasOnlyLooked(_ task: TaskState) -> Bool {
+    task.isTouched
+      && !task.attempts.contains {
+        attempts[$0].map { $0.mayHaveActed && $0.end?.isUnchanged != true } == true
+      }
+  }
+
   /// The tasks whose rollback an operator has skipped.
   package var skippedRollbacks: [TaskID] {
     tasks { $0.rollbackSkippedBy != nil }.map(\.id).sorted { $0.description < $1.description }
@@ -165,12 +174,7 @@ extension RunState {
   /// order, each with the runbook's reason. For the whole run, also those that an adoption has removed.
   package var notUndone: [(step: StepPath, reason: String)] {
     if rollbacks.isEmpty { return [] }
-    func hasChanged(_ task: TaskState) -> Bool {
-      task.isTouched
-        && task.attempts.contains {
-          attempts[$0].map { $0.mayHaveActed && $0.end?.isUnchanged != true } == true
-        }
-    }
+    func hasChanged(_ task: TaskState) -> Bool { task.isTouched && !hasOnlyLooked(task) }
     let touched = Set(tasks.values.filter { hasChanged($0) && isUndone($0.id) }.map(\.id.step))
     let orphaned = Set(ChangeRecord.orphaned(in: self).filter(isUndone).map(\.step))
     return index.steps.compactMap { step in

@@ -170,6 +170,7 @@ package struct RunState: Sendable {
       if tasks[id]?.changeLog.pinned != nil, tasks[id]?.attempts.isEmpty == true { closeChanges(of: id) }
       parts.taskLedger.end(id, outcome, isCancelled: parts.lifecycle.cancelledBy != nil, at: time)
       retireAttempts(of: id)
+      if tasks[id]?.isTouched != true { parts.corrections.update(id) }
       if outcome == .abandoned { loseOutputs(of: id) }
       if datesWork, tasks[id]?.confirmedBy == nil {
         let edits = proposalEdits.count
@@ -192,7 +193,7 @@ package struct RunState: Sendable {
       }
     case .rollbackSkipped(let id, let by):
       retireAttempts(of: id)
-      parts.taskLedger.update(id) { $0.skipRollback(by: by) }
+      parts.taskLedger.skipRollback(id, by: by)
       parts.scopeLedger.reopenRollbacks()
     case .doubtRaised(let id, .valueLost):
       retireAttempts(of: id)
@@ -212,6 +213,17 @@ package struct RunState: Sendable {
       approve(id, by: by, fact)
     case .rediscovered(let id, let name, let value): rediscover(slot(of: name, by: id), as: value)
     case .scopeReopened(let scope): reopen(ScopeReopening(scope, in: self))
+    case .rewindStarted(let rewind):
+      let stretch = Stretch(from: rewind.places, in: index)
+      parts.owner.dropRechecks(of: owner.toRecheck.filter { stretch.contains($0.instance) })
+    case .rewindEnded: if let rewind = corrections.rewind { forget(Forgetting(rewind, in: self)) }
+    case .resultsKept(let places):
+      let stretch = Stretch(from: places, in: index)
+      parts.corrections.keep(CorrectionLedger.results(in: stretch, of: self), skips: stretch.skips(in: self))
+    case .taskReinstated(let id): parts.taskLedger.reinstate(id)
+    case .checksRetried(let id, _):
+      let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
+      parts.taskLedger.update(id) { $0.retryChecks(rereading: outputs, at: time) }
     case .noReturnOverridden, .runCopied, .featureUsed: break
     case .doubtSettled(let id, let decision, let by):
       retireAttempts(of: id)
@@ -235,7 +247,8 @@ package struct RunState: Sendable {
     // Last, because `takeOver` reads the outcome that a new owner clears.
     if datesWork { parts.proposalLedger.date(fact.event) }
     parts.lifecycle.apply(fact)
-    cache.invalidate(after: fact.event, in: index)
+    parts.corrections.apply(fact.event)
+    cache.invalidate(after: fact.event, in: index, isReinstating: !reinstated.isEmpty)
   }
 
   /// Only `Corrections` needs to know which edits a result or a decision has seen.
@@ -335,6 +348,20 @@ package struct RunState: Sendable {
     askAgain()
   }
 
+  private mutating func forget(_ past: Forgetting) {
+    let dropped = Set(past.attempts.keys)
+    let steps = Set(dropped.map(\.step))
+    parts.outputLedger.forget(past.slots, keeping: past.earlierWriters.flatMap { Forgetting.slots(of: $0, in: self) })
+    parts.taskLedger.remove(dropped)
+    parts.taskLedger.endReinstatement()
+    parts.scopeLedger.forget(past.places, files: files.keys.filter { steps.contains($0.step) && !isBound($0) })
+    parts.hostLedger.unpin(steps.subtracting(tasks.keys.map(\.step)))
+    parts.owner.forgetDrift(of: dropped)
+    parts.corrections.forget(past)
+    forgetGroups(foundBy: steps)
+    askAgain()
+  }
+
   private mutating func forgetGroups(foundBy steps: Set<StepPath>) {
     parts.scopeLedger.forget(groups: foundGroups.keys.filter { !isStillFound($0.path, plan, steps) })
   }
@@ -427,7 +454,7 @@ package struct RunState: Sendable {
         parts.attemptLedger.abandon(key, .unreachable)
       }
       if task.isBeingUndone || task.isUndoneBadly {
-        parts.taskLedger.update(id) { $0.skipRollback(by: person) }
+        parts.taskLedger.skipRollback(id, by: person)
       }
       switch task.phase {
       case .toCome, .ended: break
@@ -552,6 +579,7 @@ package struct RunState: Sendable {
     parts.scopeLedger.rename(new)
     parts.outputLedger.rename(new)
     parts.owner.rename(new)
+    parts.corrections.rename(new)
   }
 }
 
@@ -567,6 +595,7 @@ extension RunState: Packable {
     packer.copy(&parts.hostLedger)
     packer.copy(&parts.lockLedger)
     packer.copy(&parts.proposalLedger)
+    packer.copy(&parts.corrections)
     packer.moveWhole(&parts.scopeLedger)
     packer.moveWhole(&parts.taskLedger)
     packer.moveWhole(&parts.attemptLedger)
@@ -630,6 +659,8 @@ extension RunState {
   package var localActions: Int { storage.parts.proposalLedger.localActions }
   package var isPreviewed: Bool { storage.parts.proposalLedger.isPreviewed }
 
+  package var corrections: CorrectionLedger { _read { yield storage.parts.corrections } }
+
   package var lockNames: [String] { storage.parts.lockLedger.names }
   package var unreleasedHosts: Set<String> { storage.parts.lockLedger.unreleasedHosts }
   package var keptLocks: [String: String] { storage.parts.lockLedger.keptLocks }
@@ -647,6 +678,7 @@ extension RunState {
   var openWork: Dictionary<OpenWork, Int>.Keys { storage.parts.taskLedger.openWork.keys }
   func tasks(inBatch batch: [Int]) -> [TaskID] { storage.parts.taskLedger.tasks(inBatch: batch) }
   package var doubts: [(task: TaskID, doubt: Doubt)] { storage.parts.taskLedger.doubts }
+  package var reinstated: Set<TaskID> { storage.parts.taskLedger.reinstated }
   package var previouslyExcluded: Set<TaskID> { storage.parts.taskLedger.previouslyExcluded }
 
   package var attempts: StateTable<AttemptState> { storage.parts.attemptLedger.attempts }

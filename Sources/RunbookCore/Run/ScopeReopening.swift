@@ -1,5 +1,5 @@
-/// What a resume resets to run a rolled back scope forward again. Past a point of no return, that is
-/// the only way to finish the run.
+/// What a resume resets to run a rolled back scope forward again. In a loop, that tries one item or batch again. Past a
+/// point of no return, it is the only way to finish the run.
 struct ScopeReopening {
   /// The rollbacks that no longer apply.
   let rollbacks: Set<Instance>
@@ -44,7 +44,8 @@ struct ScopeReopening {
 extension RunState {
   /// The rolled back scopes of an ended run that a resume runs forward again, outermost first.
   package var scopesToReopen: [Instance] {
-    guard outcome?.isFinal == false, !rollbacks.isEmpty, !barrier().isEmpty else { return [] }
+    guard outcome?.isFinal == false, !rollbacks.isEmpty, corrections.rewind == nil else { return [] }
+    let isPastNoReturn = !barrier().isEmpty
     var scopes: Set<Instance> = []
     for (scope, rollback) in rollbacks
     where rollback == .halted || rollback == .succeeded && outcome == .failed {
@@ -52,7 +53,7 @@ extension RunState {
       let isBlocked = ancestry.contains {
         rollbacks[$0] == .underway || rollbacks[$0] == .failed || isSuperseded($0)
       }
-      if isBlocked { continue }
+      if isBlocked || scope.batch.isEmpty && !isPastNoReturn { continue }
       // If all alternatives have failed, start again with the first.
       let isExhausted =
         rollback == .succeeded && index.node(named: scope.path).map(index.isAlternative) == true
@@ -69,6 +70,9 @@ extension RunState {
     else { return false }
     return index[parent].children.contains { $0 > node && hasBegun($0, batch: scope.batch) }
   }
+
+  /// The state with the edit that a rewind is for.
+  package var corrected: RunState { assuming(corrections.pendingAdoption.map { [.adopted($0)] } ?? []) }
 
   /// The state as it would be after these events, which are not journaled.
   package func assuming(_ events: [Event]) -> RunState {

@@ -1,6 +1,6 @@
 /// Whether the hosts of a step give the same values for its `agreed` outputs. No task takes its outputs before all
 /// hosts have answered or failed.
-enum Agreement {
+package enum Agreement {
   case pending, reached
   case broken(Failure)
 
@@ -25,8 +25,42 @@ enum Agreement {
         self = .broken(.output(output.name, "the hosts disagree: " + difference))
         return
       }
+      if let change = Self.change(in: output, at: position, among: answered, state) {
+        self = .broken(.output(output.name, change))
+        return
+      }
     }
     self = .reached
+  }
+
+  /// The changes that were made with an earlier reading of the step, unless an operator has chosen to keep them.
+  package static func actions(using instance: Instance, in state: RunState) -> [TaskID] {
+    guard let step = state.index.step(instance.path) else { return [] }
+    let agreed = Set(step.outputs.filter { $0.isAgreed == true && $0.isLasting != true }.map(\.name))
+    let readers = state.index.steps.filter { reader in
+      !agreed.isEmpty && reader.changesHost
+        && state.outputs(usedBy: reader).contains { agreed.contains($0.name) && $0.writers.contains(step.path) }
+    }.map(\.path)
+    return state.tasks(inBatch: instance.batch).filter { id in
+      readers.contains(id.step) && !state.corrections.outdatedTasks.contains(id)
+        && state.tasks[id].map { $0.hasSucceeded && $0.isTouched && !$0.isUndoneWell } == true
+    }
+  }
+
+  /// Hosts that catch up must agree with those that have already acted.
+  private static func change(
+    in output: OutputDeclaration, at position: Int, among tasks: [TaskState], _ state: RunState
+  ) -> String? {
+    for task in tasks where task.outcome == nil && output.isLasting != true {
+      guard let old = state.outputs[state.slot(of: output.name, by: task.id)],
+        let answer = task.lastAnswers.first(where: { $0.stage == .output && $0.index == position }),
+        let new = try? Value(answer: answer, as: output.type), new != old
+      else { continue }
+      return actions(using: task.id.instance, in: state).first.map {
+        "it has changed since \($0.name) used it"
+      }
+    }
+    return nil
   }
 
   private static func isExcluded(_ id: TaskID, _ state: inout RunState) -> Bool {

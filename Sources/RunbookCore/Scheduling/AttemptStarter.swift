@@ -31,7 +31,8 @@ enum AttemptStarter {
       }
     }
     if purpose == .forward || pass.state.isUndone(id) { reopenApplies(after: id, &pass) }
-    let number = (pass.state.tasks[id]?.attempts.count ?? 0) + 1
+    let earlier = pass.state.corrections.earlierAttempts[id] ?? 0
+    let number = earlier + (pass.state.tasks[id]?.attempts.count ?? 0) + 1
     let attempt = Attempt(key: pass.state.nextAttemptKey, number: number, purpose: purpose)
     pass.record(.attemptStarted(id, attempt))
     pass.request(.follow(attempt.key))
@@ -91,6 +92,7 @@ enum AttemptStarter {
   /// A resume may start a task in a block that had ended. The changes that `rollback at end` undid there are
   /// made again first.
   private static func waitsForTemporaryChanges(_ id: TaskID, _ pass: inout SchedulingPass) -> Bool {
+    if pass.state.reinstated.contains(id) { return false }
     let changes = pass.state.temporaryChanges(around: id)
     for change in changes where pass.state.tasks[change]?.isUndoneWell ?? false {
       pass.reopen(change)

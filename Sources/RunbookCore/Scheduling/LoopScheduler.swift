@@ -77,8 +77,11 @@ struct LoopScheduler {
   private func lastActiveBatch(_ state: RunState) -> Instance? {
     let batches = (state.iterations[instance] ?? []).indices.map(instance.iteration)
     return batches.compactMap { scope -> (scope: Instance, attempt: Int)? in
-      state.tasks(in: node.id, scope).compactMap { state.tasks[$0]?.attempts.last?.ordinal }.max()
-        .map { (scope, $0) }
+      // A rewind may keep a task of a batch that the run has yet to reach again.
+      let kept = state.corrections.outdatedTasks
+      return state.tasks(in: node.id, scope)
+        .filter { !kept.contains($0) || state.steps[$0.instance] != nil }
+        .compactMap { state.tasks[$0]?.attempts.last?.ordinal }.max().map { (scope, $0) }
     }.max { $0.attempt < $1.attempt }?.scope
   }
 

@@ -218,8 +218,10 @@ extension RunState {
   /// The earlier `rollback at end` tasks in enclosing blocks that must be in effect while this task's action
   /// runs. If such a step's group has the task's host, only that host's task counts. Otherwise all its tasks
   /// count: the step may run on a load balancer, for example.
-  package func temporaryChanges(around id: TaskID) -> [TaskID] {
-    guard let node = index.node(of: id.step), index[node].acts else { return [] }
+  ///
+  /// - Parameter isUndoing: for the task's rollback instead.
+  package func temporaryChanges(around id: TaskID, isUndoing: Bool = false) -> [TaskID] {
+    guard let node = index.node(of: id.step), index[node].acts || isUndoing else { return [] }
     return surroundings(of: node, batch: id.batch).flatMap { _, parent, scope in
       index[parent].undoneAtEnd.flatMap { path -> [TaskID] in
         guard let own = index.node(of: path), own < node else { return [] }
@@ -227,11 +229,11 @@ extension RunState {
         let hosts = steps[step]?.hosts ?? []
         let isMember =
           hosts.contains(id.target)
-          || index.step(path)?.group.map { members(of: $0, at: step).contains { $0 == id.host } }
-            ?? false
+          || index.step(path).flatMap { $0.isOnAnyHost == true ? nil : $0.group }
+            .map { members(of: $0, at: step).contains { $0 == id.host } } ?? false
         return (isMember ? [id.target] : hosts).map { TaskID(path, on: $0, batch: scope.batch) }
       }
-    }.filter { !isUndone($0) && !Participation(of: $0, in: self).isGone }
+    }.filter { (isUndoing || !isUndone($0)) && !Participation(of: $0, in: self).isGone }
   }
 
   /// The tasks that an outage kept from starting, in reading order. A step without tasks is

@@ -27,7 +27,7 @@ extension RunState {
       order.add(applies: applies, after: id)
       order.add(id, on: site(of: id), history(of: task))
     }
-    return index.orderingRollbackBlocks(in: order.groups(in: index))
+    return index.keepingBatchesTogether(index.orderingRollbackBlocks(in: order.groups(in: index)))
   }
 
   private func history(of task: TaskState) -> UndoOrder.History {
@@ -47,15 +47,18 @@ extension RunState {
     task.phase == .inFlight && index.step(task.id.step)?.changesHost ?? false
   }
 
-  /// The rollbacks that an operator may skip: those that failed, are in doubt, or need an unreachable host.
+  /// The rollbacks that an operator may skip: those that failed, are in doubt, or need an unreachable host. Also
+  /// the temporary changes that a rollback has failed to make again.
   package var skippableRollbacks: [TaskID] {
     let barrier = barrier()
     let order = undoOrder(index.root, Instance("")) {
       mayUndo($0, despite: barrier) || tasks[$0]?.undo != TaskState.RollbackProgress.none
         || index.step($0.step)?.isUndoneAtEnd == true
     }
-    return Array(order.joined()).withoutRepeats.filter { id in
-      switch tasks[id]?.undo ?? .none {
+    let unmade = reinstated.filter { tasks[$0]?.hasFailed == true }.sorted { $0.description < $1.description }
+    return (unmade + order.joined()).withoutRepeats.filter { id in
+      if unmade.contains(id) { return true }
+      return switch tasks[id]?.undo ?? .none {
       case .ended(let outcome): !outcome.isGood
       case .inDoubt, .settling: true
       case .inFlight, .polling: Participation(of: site(of: id), in: self).isGivenUp

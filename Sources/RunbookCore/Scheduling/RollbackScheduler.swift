@@ -1,20 +1,42 @@
 /// Undoes a scope step by step, in reverse of the order in which its tasks really ended.
 enum RollbackScheduler {
+  /// What is being undone.
+  enum Undoing: Hashable {
+    case scope(Instance)
+    case rewind
+
+    func covers(_ id: TaskID, in state: RunState) -> Bool {
+      switch self {
+      case .scope(let scope): state.index.encloses(scope, id.instance)
+      case .rewind: state.corrections.stretch(in: state.index)?.contains(id.instance) == true
+      }
+    }
+  }
+
+  /// Advances the rewind. Returns `.failed` if one of its rollbacks has failed.
+  static func rewind(_ stretch: Stretch, _ pass: inout SchedulingPass) -> Advancement {
+    if continues(.rewind, &pass) { return .active }
+    let ids = stretch.tasks(in: pass.state).map(\.id)
+    if let progress = prepare(ids, barrier: [], &pass) { return progress }
+    let wanted = Set(ids).subtracting(pass.state.reinstated)
+    let order = pass.state.undoTurns(pass.state.index.root, Instance(""), where: wanted.contains)
+    let progress = undo(order, of: .rewind, &pass)
+    guard progress == .ended else { return progress }
+    pass.record(.rewindEnded)
+    return .active
+  }
+
   /// Advances the rollback of a scope. Returns `.failed` when it is over, so that the enclosing
   /// scope sees the failure.
   static func undo(_ node: Int, _ scope: Instance, _ pass: inout SchedulingPass) -> Advancement {
-    // The queue saves sorting all tasks on every turn. Only the full scan below ends a rollback.
-    if let queue = pass.state.cache.undoQueues.removeValue(forKey: scope),
-      advance(queue, of: scope, &pass) == .active
-    {
-      return .active
-    }
-    let begun = pass.state.tasks(in: node, scope).filter { pass.state.tasks[$0]?.phase != .toCome }
-    if waitsForLimit(begun, pass.state) { return .idle }
-    if settle(node, scope, &pass) == .active { return .active }
+    if continues(.scope(scope), &pass) { return .active }
+    let ids = pass.state.tasks(in: node, scope)
+    if let progress = prepare(ids, barrier: pass.state.barrier(for: scope), &pass) { return progress }
     let barrier = pass.state.barrier(for: scope)
-    let order = pass.state.undoTurns(node, scope) { pass.state.mayUndo($0, despite: barrier) }
-    let progress = undo(order, of: scope, &pass)
+    let order = pass.state.undoTurns(node, scope) {
+      pass.state.mayUndo($0, despite: barrier) && !pass.state.reinstated.contains($0)
+    }
+    let progress = undo(order, of: .scope(scope), &pass)
     if progress == .ended, let point = barrier.last {
       pass.record(.rollbackHalted(scope, at: point.path))
       return .failed
@@ -57,6 +79,20 @@ enum RollbackScheduler {
     return progress == .ended && ids.contains(where: hasDroppedOut) ? .failed : progress
   }
 
+  /// The queue saves sorting all tasks on every turn. Only a full scan ends a rollback.
+  private static func continues(_ undoing: Undoing, _ pass: inout SchedulingPass) -> Bool {
+    guard let queue = pass.state.cache.undoQueues.removeValue(forKey: undoing) else { return false }
+    return advance(queue, of: undoing, &pass) == .active
+  }
+
+  /// Returns nil once the tasks are ready to be undone.
+  private static func prepare(_ ids: [TaskID], barrier: [Instance], _ pass: inout SchedulingPass)
+    -> Advancement?
+  {
+    if waitsForLimit(ids.filter { pass.state.tasks[$0]?.phase != .toCome }, pass.state) { return .idle }
+    return settle(ids, barrier: barrier, &pass) == .active ? .active : nil
+  }
+
   /// Whether `resume --limit` defers any task that is still to be undone. If so, the whole rollback waits.
   private static func waitsForLimit(_ ids: some Sequence<TaskID>, _ state: RunState) -> Bool {
     guard state.owner.only != nil else { return false }
@@ -68,7 +104,7 @@ enum RollbackScheduler {
 
   /// Undoes groups of tasks one after the other; stops at the first that fails.
   private static func undo(
-    _ order: [[UndoTurn]], of scope: Instance? = nil, _ pass: inout SchedulingPass
+    _ order: [[UndoTurn]], of undoing: Undoing? = nil, _ pass: inout SchedulingPass
   ) -> Advancement {
     let ids = order.joined().map(\.task).withoutRepeats
     if waitsForLimit(ids, pass.state) { return .idle }
@@ -80,39 +116,41 @@ enum RollbackScheduler {
       }
       return compared
     }
-    return advance(order[...], of: scope, &pass)
+    return advance(order[...], of: undoing, &pass)
   }
 
-  /// - Parameter scope: the scope for which to remember the groups that are left.
+  /// - Parameter undoing: nil at the end of a block, whose temporary changes are still in place.
   private static func advance(
-    _ queue: ArraySlice<[UndoTurn]>, of scope: Instance?, _ pass: inout SchedulingPass
+    _ queue: ArraySlice<[UndoTurn]>, of undoing: Undoing?, _ pass: inout SchedulingPass
   ) -> Advancement {
+    let reinstatement = pass.state.index.hasTemporaryChanges ? undoing.map(Reinstatement.init) : nil
     for (position, group) in zip(queue.indices, queue) {
-      var results: Set<Advancement> = []
-      for turn in group where UndoPlan.earlierEnd(of: turn.task, in: pass.state) ?? .max >= turn.end
-      {
-        results.insert(TaskRollback.advance(turn.task, &pass))
+      var progress = reinstatement?.prepare(for: queue[position...], &pass) ?? .ended
+      if progress == .ended {
+        var results: Set<Advancement> = []
+        for turn in group where UndoPlan.earlierEnd(of: turn.task, in: pass.state) ?? .max >= turn.end
+        {
+          results.insert(TaskRollback.advance(turn.task, &pass))
+        }
+        progress = Advancement(results)
       }
       // The full scan compares the files of a change that has become a task's next.
-      if let scope, results.contains(.active),
+      if let undoing, progress == .active,
         !group.contains(where: { pass.state.tasks[$0.task]?.changeLog.isAmidFiles == true })
       {
-        pass.state.cache.undoQueues[scope] = queue[position...]
+        pass.state.cache.undoQueues[undoing] = queue[position...]
       }
-      for progress in [Advancement.active, .failed, .idle] where results.contains(progress) {
-        return progress
-      }
+      guard progress == .ended else { return progress }
     }
-    return .ended
+    return reinstatement?.prepare(for: [], &pass) ?? .ended
   }
 
-  /// Waits for the scope's running tasks and for doubts that must be resolved before the rollback.
-  private static func settle(_ node: Int, _ scope: Instance, _ pass: inout SchedulingPass)
+  /// Waits for running tasks and for doubts that must be resolved before the rollback.
+  private static func settle(_ ids: [TaskID], barrier: [Instance], _ pass: inout SchedulingPass)
     -> Advancement
   {
     var isActive = false
-    let barrier = pass.state.barrier(for: scope)
-    for id in pass.state.tasks(in: node, scope) {
+    for id in ids where !pass.state.reinstated.contains(id) {
       guard let step = pass.state.index.step(id.step), let task = pass.state.tasks[id] else {
         continue
       }

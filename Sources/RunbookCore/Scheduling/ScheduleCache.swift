@@ -21,14 +21,15 @@ struct ScheduleCache: Sendable {
   /// Counts how often the whole cache was discarded.
   private(set) var generation: Int = 0
   /// The groups of tasks that each rollback in progress has left, in order.
-  var undoQueues: [Instance: ArraySlice<[UndoTurn]>] = [:]
+  var undoQueues: [RollbackScheduler.Undoing: ArraySlice<[UndoTurn]>] = [:]
 
-  mutating func invalidate(after event: Event, in index: PlanIndex) {
-    if !event.keepsUndoOrder { undoQueues = [:] }
+  /// - Parameter isReinstating: a rollback holds temporary changes, whose progress does not affect its order.
+  mutating func invalidate(after event: Event, in index: PlanIndex, isReinstating: Bool) {
+    if !event.keepsUndoOrder, !isReinstating { undoQueues = [:] }
     if let place = event.advancedPlace { outages?.noteProgress(at: place, in: index) }
     switch event {
     case .ownerTook, .taskReopened, .conditionReopened, .scopeReopened, .rollbackSkipped, .adopted,
-      .hostAbandoned, .approvalLapsed:
+      .hostAbandoned, .approvalLapsed, .rewindStarted, .rewindEnded, .checksRetried:
       let (silent, next) = (silentHosts, generation + 1)
       self = ScheduleCache()
       (silentHosts, generation) = (silent, next)

@@ -39,9 +39,7 @@ package enum Scheduler {
     for id in pass.state.dueRechecks { pass.request(.recheck(id), for: StandIn(for: id, in: pass.state).task) }
     pass.gate = StartGate(pass.state)
     if pass.isPausing { pass.gate.bar() }
-    var blocks = BlockScheduler()
-    var progress = blocks.run(
-      pass.state.index.root, batch: [], mayStart: true, goesOn: false, &pass)
+    var progress = advanceRunbook(&pass)
     if progress != .active, followsStragglers(&pass) { progress = .active }
     if pass.awaitsBuiltFiles() { return }
     if pass.state.closedBy != nil {
@@ -59,6 +57,7 @@ package enum Scheduler {
     }
     switch progress {
     case .ended: if pass.state.awaitedRechecks.isEmpty { finish(.succeeded, &pass) }
+    case .failed where pass.state.corrections.rewind != nil: finish(.rollbackFailed, &pass)
     case .failed:
       switch pass.state.rollbacks[Instance("")] {
       case .succeeded?: finish(.rolledBack, &pass)
@@ -74,13 +73,23 @@ package enum Scheduler {
     }
   }
 
+  /// Nothing goes forward during a rewind, or under the runbook that it is about to replace.
+  private static func advanceRunbook(_ pass: inout SchedulingPass) -> Advancement {
+    if let stretch = pass.state.corrections.stretch(in: pass.state.index) {
+      return RollbackScheduler.rewind(stretch, &pass)
+    }
+    if pass.state.corrections.awaitsAdoption { return .idle }
+    var blocks = BlockScheduler()
+    return blocks.run(pass.state.index.root, batch: [], mayStart: true, goesOn: false, &pass)
+  }
+
   /// Follows started tasks that the walk did not reach, because something before them failed or is asked again.
   /// Returns true while there are any: a run does not end or stop with an action unaccounted for.
   private static func followsStragglers(_ pass: inout SchedulingPass) -> Bool {
     var isActive = false
     let started = pass.state.unfinishedTasks.filter { $0.phase != .toCome && $0.undo == .none }
     for id in started.map(\.id).sorted(by: { $0.description < $1.description })
-    where !pass.state.isUndone(id) {
+    where !pass.state.isUndone(id) && !pass.state.reinstated.contains(id) {
       guard let step = pass.state.index.step(id.step), step.question == nil else { continue }
       if TaskScheduler(step).run(id, mayStart: false, &pass) == .active { isActive = true }
     }
@@ -92,7 +101,8 @@ package enum Scheduler {
   private static func finish(_ outcome: RunOutcome, _ pass: inout SchedulingPass) {
     let isStated: Bool = outcome == .closed || outcome == .succeeded && FreshOutputs.areReplaced(in: pass.state)
     guard isStated || FreshOutputs.areRead(&pass), releasesLocks(&pass) else { return }
-    pass.record(.runEnded(outcome, without: pass.state.namesLeftBehind))
+    let isRejected: Bool = outcome == .succeeded && !isStated && FreshOutputs.failsVerdict(&pass)
+    pass.record(.runEnded(isRejected ? .failed : outcome, without: pass.state.namesLeftBehind))
   }
 
   /// Requests the release of all host locks; returns true once none is held. Waits for locking in progress
@@ -122,6 +132,7 @@ package enum Scheduler {
     }
     guard effects.count == asks.count else { return nil }
     if case .lockHeld? = barrier { return barrier }
+    if barrier == .rewound { return barrier }
     // If drift is all that keeps `if interrupted rerun` from settling the doubts, report the drift instead.
     if state.doubts.contains(where: { barrier != .drifted || !state.isRerunByItself($0.task) }) {
       return .inDoubt

@@ -15,7 +15,7 @@ struct StartGate {
       state.cancelledBy != nil || state.owner.denied != nil
       || !state.owner.refusedLocks.isEmpty || !state.hostsToLock.isEmpty
       || !state.awaitedRechecks.isEmpty
-      || state.owner.isHeldByDrift
+      || state.owner.isHeldByDrift || state.corrections.awaitsAdoption
       || !blockingHosts(in: state).isEmpty
     isHeld = isBarred || !state.doubts.isEmpty
   }
@@ -29,6 +29,7 @@ struct StartGate {
     if let (host, holder) = state.owner.refusedLocks.min(by: { $0.key < $1.key }) {
       return .lockHeld(host: host, holder: holder)
     }
+    if state.corrections.awaitsAdoption { return .rewound }
     let givenUp = blockingHosts(in: state)
     if !givenUp.isEmpty {
       return .hostUnreachable(givenUp.sorted())

@@ -1,6 +1,7 @@
 /// Reads the `fresh` outputs again before a run ends or stops, so that its result describes the present.
 ///
-/// The new values are kept apart from the run's outputs: no action, question or condition ever sees them.
+/// The new values are kept apart from the run's outputs: no action, question or condition ever sees them. Only a verdict
+/// does, so that the exit code agrees with the summary.
 enum FreshOutputs {
   /// Requests the next step's outputs; returns true once none is left. It waits for no host that was lost.
   static func areRead(_ pass: inout SchedulingPass) -> Bool {
@@ -36,6 +37,45 @@ enum FreshOutputs {
       && state.index.steps.flatMap(\.outputs).allSatisfy {
         $0.isFresh != true || $0.isResult != true || stated.contains($0.name)
       }
+  }
+
+  /// Fails the last verdict on a `fresh` result, if it rejects the value that the summary is going to show.
+  static func failsVerdict(_ pass: inout SchedulingPass) -> Bool {
+    let read: [TaskID: [String: Value]] = pass.state.owner.refreshed.filter { !$0.value.isEmpty }
+    guard !read.isEmpty, let (id, position) = rejection(of: read, in: pass.state.withFreshOutputs)
+    else { return false }
+    pass.record(.taskEnded(id, .failed(.check(position))))
+    for (reader, values) in read.sorted(by: { $0.key.description < $1.key.description }) {
+      pass.record(.refreshed(reader, values: values))
+    }
+    return true
+  }
+
+  private static func rejection(of read: [TaskID: [String: Value]], in state: RunState)
+    -> (TaskID, Int)?
+  {
+    func judgesResult(_ check: Check, _ step: Step) -> Bool {
+      check.isVerdict == true
+        && state.outputs(named: Set(check.names), in: step.environment).contains { output in
+          read.contains { reader, values in
+            output.writers.contains(reader.step) && values[output.name] != nil
+              && state.index.step(reader.step)?.outputs.contains {
+                $0.name == output.name && $0.isResult == true
+              } == true
+          }
+        }
+    }
+    for step in state.index.steps.reversed() {
+      let positions: [Int] = step.checks.indices.filter { judgesResult(step.checks[$0], step) }
+      let judges: [TaskID] = positions.isEmpty ? [] : state.latestReaders(of: step)
+      for id in judges {
+        if let position = positions.first(where: { state.isFalse(step.checks[$0], id, step) }) {
+          return (id, position)
+        }
+      }
+      if !judges.isEmpty { break }
+    }
+    return nil
   }
 
   /// Whether the run waits for a person, or stops as soon as its running actions have ended.

@@ -1,6 +1,8 @@
 extension TaskValues {
   /// Compares what the questions before the task have shown with what its action would get now.
   var asApproved: ValueStatus {
+    // No rollback waits for an approval.
+    if state.reinstated.contains(id) { return .current }
     if let stale = fileChecks { return .stale(stale) }
     if let lapsed { return .stale(.proposal(lapsed)) }
     if let due = DueQuestions(before: id, in: state)?.staleness { return .stale(due) }

@@ -38,6 +38,7 @@ package final class PlanIndex: @unchecked Sendable {
   package private(set) var pointsOfNoReturn: [StepPath] = []
   package private(set) var hasLastingDiscovery: Bool = false
   package private(set) var hasFreshOutputs: Bool = false
+  package private(set) var hasTemporaryChanges: Bool = false
   /// The steps with a `confirm` or an `ask`.
   package private(set) var questions: [Int] = []
   /// Those of them that have `by`.
@@ -76,6 +77,7 @@ package final class PlanIndex: @unchecked Sendable {
       if step.isLastingDiscovery { hasLastingDiscovery = true }
       if step.hasFreshOutputs { hasFreshOutputs = true }
       if step.isUndoneAtEnd ?? false { nodes[block(around: node.id)].undoneAtEnd.append(step.path) }
+      if step.isUndoneAtEnd ?? false { hasTemporaryChanges = true }
       guard step.isApply ?? false, let phase = node.parent else { continue }
       var inside = nodes[phase].children
       while let id = inside.popLast() {

@@ -24,6 +24,7 @@ package enum JSONReport {
         ("survivors", changed.survivors.map(Survivors.init).unlessEmpty),
         ("notUndoneYet", changed.temporary.map(\.description).unlessEmpty),
         ("notAppliedYet", changed.unapplied.map(\.description).unlessEmpty),
+        ("fromBeforeCorrection", changed.outdated.map(\.description).unlessEmpty),
         ("leftHalfDone", changed.dropped.map(\.description).unlessEmpty),
         ("partlyUndone", changed.remainders.map(\.task.description).withoutRepeats.unlessEmpty),
         ("result", document.situation.result))

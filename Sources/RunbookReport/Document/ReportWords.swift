@@ -182,6 +182,7 @@ package struct ReportWords: Sendable {
     switch reason {
     case .detached: self("detached by the operator", "détaché par l'opérateur")
     case .answered: self("answered, ready to continue", "réponse reçue, prête à continuer")
+    case .rewound: self("rewound, ready to continue", "revenue en arrière, prête à continuer")
     case .blackout(let blackout): blackout.reason
     case .inDoubt: self("an outcome is in doubt", "un résultat est en doute")
     case .waitingForPerson: self("waiting for a person", "attend une personne")
@@ -219,6 +220,8 @@ package struct ReportWords: Sendable {
       self("ignored drift", "ignoré ce qui ne tient plus")
     case .overridden: self("overrode a safeguard", "outrepassé un garde-fou")
     case .hostAbandoned: self("left a host behind", "abandonné un hôte")
+    case .rewound: self("rewound the run", "fait revenir l'exécution en arrière")
+    case .rechecked: self("repeated the checks of", "refait les vérifications de")
     case .rolledBack: self("requested a rollback", "demandé le retour arrière")
     }
   }

@@ -70,6 +70,9 @@ package struct RunDocument: Sendable {
       /// The operator requested a rollback of the run.
       case rolledBack
       case rollbackSkipped, answered, noReturnOverridden, stopped
+      /// The comment names the steps that it went back to.
+      case rewound
+      case rechecked
       /// The comment is the host.
       case hostAbandoned
       /// The comment is the name of the safeguard.
@@ -121,6 +124,9 @@ package struct RunDocument: Sendable {
       case .stopRequested(let by): decide(.stopped, nil, by)
       case .cancelRequested(let by): decide(.cancelled, nil, by)
       case .closeRequested(let by): decide(.closed, nil, by)
+      case .rewindStarted(let rewind):
+        decide(.rewound, nil, rewind.by, rewind.places.map(\.path).withoutRepeats.joined(separator: ", "))
+      case .checksRetried(let id, let by): decide(.rechecked, id, by)
       case .adopted(let adoption): decide(.adopted, nil, adoption.by)
       default: break
       }

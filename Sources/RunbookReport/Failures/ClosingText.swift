@@ -120,7 +120,7 @@ package struct ClosingText {
       return (hasFailedNow ? failures : []) + notUndone + last("failed", "; \(subject) \(what). To start again:  ")
     case .closed: return owed + noReturn + alternatives + closed
     case .rollbackFailed:
-      return failures + notUndone + owed + alternatives + last("stopped during rollback", ". After fixing it:  ")
+      return failures + notUndone + owed + alternatives + last("stopped during " + (state.corrections.rewind == nil ? "rollback" : "its rewind"), ". After fixing it:  ")
     }
   }
 
@@ -159,6 +159,10 @@ package struct ClosingText {
     case .rollback:
       return offer(RollbackPreview(state).isComplete ? "To roll back" : "To undo the steps that can be undone")
     case .rollbackPastPointOfNoReturn: return NoReturnText(state, commands: commands).overrideHint
+    case .recheck(let names):
+      return offer("A resume may run \(Words.list(names)) again. To repeat only the checks")
+    case .skipRollback where state.reinstated.contains { state.tasks[$0]?.hasFailed == true }:
+      return offer("To roll back without that temporary change")
     case .skipRollback: return offer("To leave that change in place and continue")
     case .close: return offer("To leave everything as it is")
     case .resumeWithout, .rollbackWithout: return awaited.offer(command)
@@ -183,6 +187,7 @@ package struct ClosingText {
   private func ending(_ reason: StopReason) -> [Line] {
     switch reason {
     case .answered: return failures + owed + last("stopped", ", and has its answer. To continue now:  ")
+    case .rewound: return owed + last("has rewound", ". To continue with the edited runbook:  ")
     case .blackout(let blackout):
       return failures + owed + alternatives + last("stopped", ": \(blackout.reason). To continue when it is open:  ")
     case .detached where situation.next.main == .resumeOnAllHosts:

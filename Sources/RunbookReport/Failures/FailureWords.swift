@@ -80,6 +80,7 @@ package enum FailureWords {
     switch reason {
     case .detached: "detached"
     case .answered: "answered, ready to continue"
+    case .rewound: "rewound, ready to continue"
     case .blackout(let blackout): blackout.reason
     case .inDoubt: "in doubt"
     case .waitingForPerson: "waits for a person"

@@ -19,13 +19,8 @@ struct ResultText {
 }
 
 extension RunState {
-  /// None if the runbook's own result is `fresh`, or is judged by a check: the other outputs then only lead up to it.
   /// A name that occurs more than once, as in a part with several uses, gets its step's scope: `data/size`.
   package var results: [(name: String, value: String)] {
-    let isJudged: Bool = index.steps.contains { step in
-      step.checks.contains { $0.isVerdict == true } || step.outputs.contains { $0.isResult == true && $0.isFresh == true }
-    }
-    if isJudged, StatedResult(self) != nil { return [] }
     let all: [(step: Step, name: String, value: String)] = index.steps.flatMap { step in
       step.outputs.filter { $0.isResult != true }.compactMap { output in result(output.name, of: step).map { (step, output.name, $0) } }
     }

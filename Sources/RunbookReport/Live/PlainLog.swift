@@ -352,6 +352,13 @@ package struct PlainLog: Sendable {
     case .rollbackHalted(let scope, let point):
       state(.failed, "rollback of \(name(scope)) stops at \(point), a point of no return")
     case .scopeReopened(let scope): line.append("\(name(scope)) runs forward again")
+    case .rewindStarted(let rewind):
+      state(.running, "rewind to \(Words.list(rewind.places.map(\.path).withoutRepeats)), by \(rewind.by)")
+    case .rewindEnded: state(.rolledBack, "rewound")
+    case .resultsKept: return nil
+    case .taskReinstated(let id): line.append("  \(id.step)\(self.state.place([id])): made again for the rollback")
+    case .checksRetried(let id, let by):
+      line.append("  \(id.step)\(self.state.place([id])): checked again without its action, by \(by)")
     case .noReturnOverridden(let by, let file):
       line.append("point of no return overridden by \(by)" + (file.map { " (\($0))" } ?? ""))
     case .driftIgnored(let by): line.append("drift ignored by \(by)")

@@ -88,7 +88,7 @@ package struct Notices: Sendable {
     case .confirmed, .answered, .denied:
       onlyAnswers = onlyAnswered
       withdrawQuestion(fact)
-    case .cancelRequested, .closeRequested: withdrawQuestion(fact)
+    case .cancelRequested, .closeRequested, .rewindStarted: withdrawQuestion(fact)
     case .locksTaken: hasJustOpened = isWish
     case .runStarted(let run) where run.notStarted == nil:
       let place = state.hostCount > 0 ? " on " + Words.count(state.hostCount, "host") : ""
@@ -102,7 +102,7 @@ package struct Notices: Sendable {
     case .ownerLeft(let reason):
       switch reason {
       // No notice: the question was already sent, or the run continues in another process.
-      case .waitingForPerson, .queued, .answered, .superseded: break
+      case .waitingForPerson, .queued, .answered, .rewound, .superseded: break
       case .detached where onlyAnswered: break
       case .detached, .inDoubt, .denied, .drifted, .hostUnreachable, .stateUnusable, .lockHeld,
         .lacking, .copied, .blackout:
@@ -124,7 +124,7 @@ package struct Notices: Sendable {
     case .taskReopened(let id, _) where state.index.step(id.step)?.question != nil, .approvalLapsed(let id):
       asked.remove(id)
       ask(id.step, fact)
-    case .scopeReopened: asked.formIntersection(state.questions)
+    case .scopeReopened, .rewindEnded: asked.formIntersection(state.questions)
     case .rediscovered:
       // Open questions may read differently now.
       asked = []

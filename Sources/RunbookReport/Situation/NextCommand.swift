@@ -17,6 +17,9 @@ package enum NextCommand: Hashable, Sendable {
   case rerun([String])
   case accept([String])
   case skipRollback([String])
+  /// `--accept` for failed steps.
+  case recheck([String])
+  case rewind(to: String)
   case rollback
   case rollbackWithout([String])
   case rollbackPastPointOfNoReturn
@@ -44,7 +47,8 @@ extension Commands {
     case .resumeAnswering(let step): resume(state, Self.answer(to: step, in: state))
     case .resumeCopy(let place): Commands(stateFlags: ["--state", place]).resume(run)
     case .rerun(let names): resume(state, flags("--rerun", names))
-    case .accept(let names): resume(state, flags("--accept", names))
+    case .rewind(let step): resume(state, flags("--rewind-to", [step]))
+    case .accept(let names), .recheck(let names): resume(state, flags("--accept", names))
     case .skipRollback(let names): resume(state, flags("--skip-rollback", names))
     case .rollback: rollback(run)
     case .rollbackWithout(let hosts): rollback(run + Self.without(hosts))
@@ -85,6 +89,8 @@ extension ReportWords {
     case .resumeAnswering: self("approve and continue", "répondre oui et reprendre")
     case .rerun: self("start it again", "le relancer")
     case .accept: self("accept it as done", "le considérer comme fait")
+    case .recheck: self("repeat only the checks", "ne refaire que les vérifications")
+    case .rewind(let step): self("go back to \(step)", "revenir à \(step)")
     case .skipRollback: self("leave that change in place", "laisser ce changement en place")
     case .rollback: self("undo what it changed", "annuler ce qu'il a changé")
     case .rollbackWithout: self("roll back without the lost hosts", "annuler sans les hôtes perdus")

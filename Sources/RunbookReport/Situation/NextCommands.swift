@@ -57,7 +57,7 @@ package struct NextCommands: Sendable {
       alternatives =
         (state.hasSomethingToUndo ? [.rollback] : [])
         + Self.overriding(state) + Self.skipping(state)
-        + Self.leaving(state)
+        + Self.leaving(state) + Self.accepting(state) + Self.rereading(state)
     // Not `resume`: the operator must not continue a mistaken rollback unknowingly.
     case .cancelled: main = state.rollbacks[Instance("")] == .underway ? .rollback : .resume
     case .rolledBack: main = .startAgain(on: nil)
@@ -72,7 +72,7 @@ package struct NextCommands: Sendable {
 
   private mutating func choose(stopped reason: StopReason, _ state: RunState) {
     switch reason {
-    case .detached, .answered:
+    case .detached, .answered, .rewound:
       main = state.inFlight.isEmpty && !state.deferredHosts.isEmpty ? .resumeOnAllHosts : .resume
     case .inDoubt:
       answers = state.openDoubts.flatMap(\.choices)
@@ -114,9 +114,25 @@ package struct NextCommands: Sendable {
     return needed.isEmpty ? [] : [.resumeOverriding(needed)]
   }
 
+  /// For failed steps whose checks can tell whether someone has finished them.
+  private static func accepting(_ state: RunState) -> [NextCommand] {
+    let steps = ByHand.tasks(in: state).map(\.step).withoutRepeats.filter {
+      state.index.step($0)?.checks.contains { $0.isVerdict != true } == true
+    }
+    return steps.isEmpty ? [] : [.recheck(steps.map { state.commandName(of: TaskID($0)) })]
+  }
+
+  /// For hosts that can't agree on a value without those that have acted on it.
+  private static func rereading(_ state: RunState) -> [NextCommand] {
+    let failed = state.tasks { if case .failed(.output)? = $0.outcome { true } else { false } }
+    let stuck = failed.map(\.id.instance).withoutRepeats.first { !Agreement.actions(using: $0, in: state).isEmpty }
+    return stuck.map { [.rewind(to: TaskID($0.path, batch: $0.batch).description)] } ?? []
+  }
+
   /// Past rollbacks that have failed.
   private static func skipping(_ state: RunState) -> [NextCommand] {
-    let steps = Dictionary(grouping: state.tasks(where: \.isUndoneBadly), by: \.id.step)
+    let stuck = state.tasks { $0.isUndoneBadly || $0.hasFailed && state.reinstated.contains($0.id) }
+    let steps = Dictionary(grouping: stuck, by: \.id.step)
     let names = steps.map { state.commandName(of: $1.count == 1 ? $1[0].id : TaskID($0)) }
     return names.isEmpty ? [] : [.skipRollback(names.sorted())]
   }

@@ -15,6 +15,8 @@ package enum RunDecision: Hashable, Sendable {
   case accept(TaskName)
   case rerun(TaskName)
   case skipRollback(TaskName)
+  /// Back to this step, and forward again. It is not offered, since any step that the run has reached will do.
+  case rewind(TaskName, repeatsIrreversible: Bool)
   /// A resume or a rollback that leaves these hosts behind for good.
   indirect case without([String], RunDecision)
 
@@ -23,11 +25,12 @@ package enum RunDecision: Hashable, Sendable {
 
   /// A variant of a decision that the person must ask for explicitly.
   package enum Option: String, CaseIterable, Sendable {
-    case ignoreDrift, allHosts, pastPointOfNoReturn
+    case ignoreDrift, allHosts, pastPointOfNoReturn, repeatIrreversible
   }
 
   package static let names: [String] = [
     "stop", "cancel", "resume", "rollback", "close", "accept", "rerun", "skip-rollback", "continue",
+    "rewind",
   ]
 
   /// Nil unless the task, the options and the hosts are those that a decision of this name takes.
@@ -38,7 +41,12 @@ package enum RunDecision: Hashable, Sendable {
     }
     let task = task.map { TaskName($0) }
     let all: [RunDecision] =
-      task.map { [.accept($0), .rerun($0), .skipRollback($0)] } ?? [
+      task.map {
+        [
+          .accept($0), .rerun($0), .skipRollback($0), .rewind($0, repeatsIrreversible: false),
+          .rewind($0, repeatsIrreversible: true),
+        ]
+      } ?? [
         .stop, .cancel, .close, .resume(ignoresDrift: false), .resume(ignoresDrift: true),
         .resumeOnAllHosts, .rollback(pastPointOfNoReturn: false),
         .rollback(pastPointOfNoReturn: true),
@@ -64,13 +72,14 @@ package enum RunDecision: Hashable, Sendable {
     case .rerun: "rerun"
     case .skipRollback: "skip-rollback"
     case .continueWithout: "continue"
+    case .rewind: "rewind"
     case .without(_, let decision): decision.name
     }
   }
 
   package var task: TaskName? {
     switch self {
-    case .accept(let task), .rerun(let task), .skipRollback(let task): task
+    case .accept(let task), .rerun(let task), .skipRollback(let task), .rewind(let task, _): task
     case .stop, .cancel, .resume, .resumeOnAllHosts, .rollback, .close, .without, .continueWithout:
       nil
     }
@@ -80,6 +89,7 @@ package enum RunDecision: Hashable, Sendable {
     switch self {
     case .resume(ignoresDrift: true): .ignoreDrift
     case .resumeOnAllHosts: .allHosts
+    case .rewind(_, repeatsIrreversible: true): .repeatIrreversible
     case .rollback(pastPointOfNoReturn: true): .pastPointOfNoReturn
     case .without(_, let decision): decision.option
     default: nil

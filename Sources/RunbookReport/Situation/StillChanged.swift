@@ -8,6 +8,8 @@ package struct StillChanged: Sendable {
   package let unapplied: [TaskID]
   /// Tasks of a successful run whose action had run without success when they were skipped or removed.
   package let dropped: [TaskID]
+  /// Results and skipped steps of a successful run that predate a correction.
+  package let outdated: [TaskID]
   /// Rollbacks that an operator has skipped.
   package let skipped: [TaskID]
   /// The steps that a rollback has passed over, with the runbook's reasons.
@@ -30,6 +32,9 @@ package struct StillChanged: Sendable {
       return task?.hasFailed != true || state.index.step(id.step)?.apply == nil
     }
     dropped = DroppedTasks.all(in: state)
+    let skips = state.corrections.outdatedSkips.map { TaskID($0.path, batch: $0.batch) }
+    func rank(_ id: TaskID) -> (Int, String) { (state.index.node(named: id.step) ?? .max, id.description) }
+    outdated = state.outcome == .succeeded ? (state.corrections.outdatedTasks + skips).sorted { rank($0) < rank($1) } : []
     skipped = state.skippedRollbacks
     irreversible = state.notUndone
     remainders = Remainder.all(in: state).map { ($0.task, Self.phrase(for: $0, state, evidence)) }
@@ -83,6 +88,8 @@ package struct StillChanged: Sendable {
         english: "its files are restored but not loaded: the step no longer triggers `\(code)`",
         french: "ses fichiers sont restaurés mais pas chargés : l'étape ne déclenche plus `\(code)`"
       )
+    case .beforeRewind(let reason):
+      return Phrase(english: "what it did before the rewind (\(reason))", french: "ce qu'elle a fait avant le retour (\(reason))")
     case .lacksOutput(let name, let attempt):
       return Phrase(
         english: "whatever attempt \(attempt) changed: its `\(name)` is not known",
@@ -97,6 +104,7 @@ package struct StillChanged: Sendable {
       (words("Not undone yet", "Pas encore défait"), temporary),
       (words("Not applied yet", "Pas encore appliqué"), unapplied),
       (words("Perhaps left half done", "Peut-être laissé à moitié fait"), dropped),
+      (words("From before the correction", "Antérieur à la correction"), outdated),
     ].compactMap { label, ids in
       let steps = ReportPage.grouped(ids, by: \.step).map { ids in
         let hosts = ids.compactMap(\.host).withoutRepeats

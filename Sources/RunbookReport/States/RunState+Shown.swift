@@ -186,16 +186,18 @@ extension RunState {
     let paths = Set(undoable.map(\.path))
     return !paths.isEmpty
       && tasks.values.contains {
-        $0.isTouched && paths.contains($0.id.step) && !isUndone($0.id) && !isLeftBehind($0.id)
+        $0.isTouched && paths.contains($0.id.step) && !isLeftBehind($0.id)
+          && (corrections.rewind == nil ? !isUndone($0.id) : !$0.isUndoneWell)
       }
   }
 
   /// A rollback is in progress.
-  package var isRollingBack: Bool { outcome == nil && rollbacks.values.contains(.underway) }
+  package var isRollingBack: Bool { outcome == nil && (rollbacks.values.contains(.underway) || corrections.rewind != nil) }
 
   /// Whether a rollback in progress covers this task.
   package func isRollingBack(_ id: TaskID) -> Bool {
     guard isRollingBack, let step = index.node(of: id.step) else { return false }
+    if corrections.stretch(in: index)?.contains(id.instance) == true { return true }
     return rollbacks.contains { scope, rollback in
       guard rollback == .underway, let node = index.node(named: scope.path) else { return false }
       return index.contains(node, step) && id.batch.starts(with: scope.batch)

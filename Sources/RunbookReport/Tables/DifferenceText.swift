@@ -81,38 +81,6 @@ package struct DifferenceText {
     values.map { head("! keeps", $0.step, "the rollback of what has run gets the old " + Words.list($0.names)) }
   }
 
-  /// The operator's choices for a step that has run and was then edited or removed.
-  ///
-  /// - Parameter wish: options that are given already: ` --adopt --accept other`.
-  package func undecided(
-    _ step: StepPath, _ tasks: [TaskID], isGone: Bool, wish: String
-  ) -> [Line] {
-    var line = Line()
-    line.append(ShownState.inDoubt.glyph)
-    line.append(" " + step + Words.place(tasks.map(\.host)), .strong)
-    let isEdited = difference.changed.contains { $0.step == step } || difference.added.contains(step)
-    line.append(
-      isGone ? " ran, but is not in the edited runbook" : isEdited ? " ran before it was changed" : " ran before the edit, and its result may no longer hold")
-    var lines = [line]
-    let name = state.commandName(of: TaskID(step))
-    var choices = [
-      ("--rerun", "rerun it as edited"),
-      ("--accept", "keep its result; a rollback uses the edited step"),
-    ]
-    if !isEdited, state.index.step(step)?.changesHost == true {
-      choices = [("--accept", "keep its result"), ("--rerun", "check again, and repeat its action")]
-    }
-    if isGone { choices = [("--accept", "keep its result; nothing will undo it")] }
-    for (position, (flag, meaning)) in choices.enumerated() {
-      var line = CheckText.line(
-        position == 0 ? "decide" : "", commands.resume(state.runID, "\(wish) \(flag) \(name)"))
-      line.pad(to: CheckText.remarkColumn, gap: 3)
-      line.append(meaning, .quiet)
-      lines.append(line)
-    }
-    return lines
-  }
-
   private func head(_ what: String, _ step: String, _ note: String) -> Line {
     var line = Line("  " + what)
     line.pad(to: 14)

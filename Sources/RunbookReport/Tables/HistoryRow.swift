@@ -224,6 +224,15 @@ package struct HistoryRows {
           "retour arrière arrêté à \(point), point de non-retour"))
     case .scopeReopened(let scope):
       add(time, scope, nil, words("runs forward again", "repart en avant"))
+    case .rewindStarted(let rewind):
+      let places = words.list(rewind.places.map(\.path).withoutRepeats)
+      add(time, .decision, words("rewind to \(places)", "retour à \(places)"), by: rewind.by)
+    case .rewindEnded: add(time, .event, words("rewound", "retour terminé"))
+    case .resultsKept: break
+    case .taskReinstated(let id):
+      decide(id, time, .event, words("made again for the rollback", "refait pour le retour arrière"))
+    case .checksRetried(let id, let by):
+      decide(id, time, .decision, words("checked again, without its action", "revérifié, sans son action"), by: by)
     case .noReturnOverridden(let by, let file):
       add(
         time, .decision,

@@ -10,7 +10,7 @@ extension RunSummary {
     case _ where notStarted != nil: .failed
     case .running: isWaiting ? .waiting : .running
     case .interrupted, .stopped(.detached), .stopped(.superseded): .unwatched
-    case .stopped(.queued), .stopped(.answered), .stopped(.lacking), .stopped(.copied): .toCome
+    case .stopped(.queued), .stopped(.answered), .stopped(.rewound), .stopped(.lacking), .stopped(.copied): .toCome
     case .stopped(.inDoubt): .inDoubt
     case .stopped(.waitingForPerson), .stopped(.blackout): .waiting
     case .stopped(.denied), .stopped(.drifted), .stopped(.hostUnreachable),

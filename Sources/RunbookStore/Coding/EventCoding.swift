@@ -168,6 +168,14 @@ extension Event {
       self = try .refreshed(json("task"), values: Dictionary(zip(names, values)) { $1 })
     case "rollbackHalted": self = try .rollbackHalted(json("scope"), at: json("point"))
     case "scopeReopened": self = try .scopeReopened(json("scope"))
+    case "rewindStarted":
+      let plan: String? = try json("plan")
+      self = try .rewindStarted(
+        Rewind(places: json("places"), kept: json("kept"), adoption: plan == nil ? nil : Adoption(json), by: json("by")))
+    case "rewindEnded": self = .rewindEnded
+    case "resultsKept": self = try .resultsKept(from: json("places"))
+    case "taskReinstated": self = try .taskReinstated(json("task"))
+    case "checksRetried": self = try .checksRetried(json("task"), by: json("by"))
     case "noReturnOverridden": self = try .noReturnOverridden(by: json("by"), file: json("file"))
     case "driftIgnored": self = try .driftIgnored(by: json("by"))
     case "overridden": self = try .overridden(json("safeguard"), by: json("by"))
@@ -320,6 +328,15 @@ extension JSONWriter {
     case .rollbackHalted(let scope, let point):
       fields(("event", "rollbackHalted"), ("scope", scope), ("point", point))
     case .scopeReopened(let scope): fields(("event", "scopeReopened"), ("scope", scope))
+    case .rewindStarted(let rewind):
+      fields(("event", "rewindStarted"), ("places", rewind.places), ("kept", rewind.kept))
+      guard let adoption = rewind.adoption else { return fields(("by", rewind.by)) }
+      fields(of: adoption)
+      fields(of: adoption.provenance)
+    case .rewindEnded: fields(("event", "rewindEnded"))
+    case .resultsKept(let places): fields(("event", "resultsKept"), ("places", places))
+    case .taskReinstated(let task): fields(("event", "taskReinstated"), ("task", task))
+    case .checksRetried(let task, let by): fields(("event", "checksRetried"), ("task", task), ("by", by))
     case .noReturnOverridden(let by, let file):
       fields(("event", "noReturnOverridden"), ("by", by), ("file", file))
     case .driftIgnored(let by): fields(("event", "driftIgnored"), ("by", by))
@@ -346,7 +363,13 @@ extension EventCoding {
       // `runStarted` already has a `run` field.
       if case .runStarted = fact.event {} else { $0.fields(("run", run)) }
       $0.fields(("sequence", sequence), ("time", fact.time.rfc3339))
-      if case .adopted(let adoption) = fact.event { $0.fields(of: Event.adopted(adoption.withoutConfiguration)) } else { $0.fields(of: fact.event) }
+      switch fact.event {
+      case .adopted(let adoption): $0.fields(of: Event.adopted(adoption.withoutConfiguration))
+      case .rewindStarted(var rewind):
+        rewind.adoption = rewind.adoption?.withoutConfiguration
+        $0.fields(of: Event.rewindStarted(rewind))
+      default: $0.fields(of: fact.event)
+      }
     }
     return json.bytes
   }

@@ -64,6 +64,7 @@ extension StopReason {
     let name: String = try json("reason")
     switch name {
     case "detached": self = try json("answered") ?? false ? .answered : .detached
+    case "rewound": self = .rewound
     case "blackout": self = try .blackout(Blackout(safeguards: json("safeguards"), reason: json("detail")))
     case "inDoubt": self = .inDoubt
     case "waitingForPerson": self = .waitingForPerson
@@ -87,6 +88,7 @@ extension JSONWriter {
     case .detached: fields(("reason", "detached"))
     // An older version reads it as detached.
     case .answered: fields(("reason", "detached"), ("answered", true))
+    case .rewound: fields(("reason", "rewound"))
     case .blackout(let blackout):
       fields(("reason", "blackout"), ("safeguards", blackout.safeguards), ("detail", blackout.reason))
     case .inDoubt: fields(("reason", "inDoubt"))

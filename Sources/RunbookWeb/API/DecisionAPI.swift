@@ -46,8 +46,10 @@ import RunbookReport
 
   private func decide(_ name: String, _ visit: Visit) async throws -> Response {
     let known = RunDecision.Option.allCases
-    let possible = known.filter { RunDecision(name: name, task: nil, options: [$0]) != nil }
     let takesTask = RunDecision(name: name, task: "", options: []) != nil
+    let possible = known.filter {
+      RunDecision(name: name, task: takesTask ? "" : nil, options: [$0]) != nil
+    }
     var fields = Set(["seen"] + possible.map(\.rawValue))
     if takesTask { fields.insert("task") }
     if RunDecision(name: name, task: nil, options: [], without: [""]) != nil {

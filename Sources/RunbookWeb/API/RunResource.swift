@@ -37,6 +37,7 @@ struct RunResource: Encodable {
       notUndoneYet: situation.stillChanged.temporary.map(\.description),
       notAppliedYet: situation.stillChanged.unapplied.map(\.description),
       leftHalfDone: situation.stillChanged.dropped.map(\.description),
+      fromBeforeCorrection: situation.stillChanged.outdated.map(\.description),
       decisions: situation.decisions.filter(reader.mayMake).map { Decision($0, state) },
       leftBehind: situation.leftBehind.map(LeftBehind.init),
       skippedByLimit: situation.skippedByLimit, notSelected: situation.notSelected,
@@ -64,6 +65,7 @@ struct RunResource: Encodable {
     let notUndoneYet: [String]
     let notAppliedYet: [String]
     let leftHalfDone: [String]
+    let fromBeforeCorrection: [String]
     let decisions: [Decision]
     let leftBehind: [LeftBehind]
     let skippedByLimit: [String]

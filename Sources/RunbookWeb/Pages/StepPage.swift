@@ -17,11 +17,12 @@ enum StepPage {
     let table: Markup? = rows.isEmpty ? nil : .table(headings, rows, class: "stacked")
     let log: Markup? = picture.tasks.reduce(0) { $0 + $1.attempts.count } > 1 ? " · \(view.logLink(path))" : nil
     let documentation: Markup? = step.documentation.isEmpty ? nil : "<p>\(step.documentation)</p>"
+    let rewind = DecisionOption.list([.rewind(TaskName(path), repeatsIrreversible: true)], view)
     return """
       \(RunHeader.markup(state, current: nil, words))
       <div class="heading"><h1>\(Markup.sign(picture.state, words)) \(step.title ?? step.name)</h1>
       <p class="quiet">\(words.shown(picture.state)) · \(path) · \(step.origin.place)\(log)</p>\(documentation)</div>
-      \(table)\(Markup.panel(words("Definition", "Définition"), definition(step, words)))
+      \(table)\(rewind)\(Markup.panel(words("Definition", "Définition"), definition(step, words)))
       """
   }
 

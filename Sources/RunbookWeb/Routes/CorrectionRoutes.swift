@@ -45,20 +45,23 @@ import RunbookReport
       return try await form(visit, refusal: text)
     }
     do {
+      let rewinds = visit.form["do"] == "rewind"
       let correction = try await control.correction(
-        of: id, inputs: changed, choices: CorrectionPage.choices(in: visit.form), by: visit.guest)
-      guard visit.form["do"] == "resume" else {
+        of: id, inputs: changed, choices: rewinds ? [:] : CorrectionPage.choices(in: visit.form),
+        by: visit.guest)
+      guard rewinds || visit.form["do"] == "resume" else {
         return try await form(visit, correction: correction)
       }
       let seen = correction.mark.map { CorrectionPage.seen($0, correction.run) }
-      guard correction.isDecided, seen != nil, visit.form["seen"] == seen else {
+      guard let chosen = rewinds ? correction.rewinding : correction, rewinds || chosen.isDecided,
+        seen != nil, visit.form["seen"] == seen else {
         let text = visit.words(
           "These are not the changes that you saw, or a choice is missing.",
           "Ce ne sont pas les changements que vous aviez vus, ou un choix manque.")
         return try await form(visit, correction: correction, refusal: text)
       }
       try await control.apply(
-        correction, secrets: SecretFields.read(visit.form),
+        chosen, secrets: SecretFields.read(visit.form),
         overriding: Safeguard.all(in: visit.form).filter(Safeguard.calendar.contains),
         by: visit.guest)
       return .redirect(to: Markup.address("run", id))

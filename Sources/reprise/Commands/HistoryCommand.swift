@@ -162,7 +162,7 @@ private struct EventFilter {
       .confirmed(let id, _, _), .denied(let id, _, _), .doubtSettled(let id, _, _),
       .rollbackSkipped(let id, _), .answered(let id, _, _, _), .rediscovered(let id, _, _),
       .refreshed(let id, _), .roundBegun(let id, _), .questionAsked(let id, _), .taskReopened(let id, _),
-      .approvalLapsed(let id):
+      .approvalLapsed(let id), .taskReinstated(let id), .checksRetried(let id, _):
       return (id.step, id.host)
     case .outputReceived(let key, _, _, _, _), .outputSkipped(let key, _, _, _, _, _),
       .probeAnswered(let key, _, _), .exchangeEnded(let key, _, _), .secretsSealed(let key, _):
@@ -177,7 +177,7 @@ private struct EventFilter {
     case .hostAbandoned(let host, _), .hostLocked(let host), .hostUnlocked(let host, _), .hostLockRefused(let host, _):
       return (nil, host)
     case .runStarted, .featureUsed, .runCopied, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
-      .locksTaken, .stopRequested, .overridden, .filesRead, .waitEnded,
+      .rewindStarted, .rewindEnded, .resultsKept, .locksTaken, .stopRequested, .overridden, .filesRead, .waitEnded,
       .scopeEntered, .scopeLeftOut, .groupResolved, .batchesFixed, .itemsFixed, .rollbackStarted,
       .rollbackEnded, .driftIgnored, .rollbackHalted, .scopeReopened, .noReturnOverridden, .adopted:
       return (nil, nil)

@@ -16,17 +16,20 @@ struct ResumeCommand: Command {
       reprise resume 7f3c --accept install    accept a task in doubt as done
       reprise resume 7f3c --without db-2      continue without a host that is gone
       reprise resume 7f3c --adopt             continue with the edited runbook
+      reprise resume 7f3c --rewind            the same, from the first step that differs
 
       Without RUN, resumes the most recent run if it is resumable and stopped less than a day ago. \
       Otherwise it lists the resumable runs, starts nothing and exits with 64.
 
       A run keeps its original runbook, inventory and inputs, and its --identity, --known-hosts \
       and --transport unless you override them. Completed tasks are left alone, running actions \
-      are reattached, and failed tasks are retried. `--adopt` shows how the edited runbook differs \
-      and asks for confirmation (`--yes` confirms only that). Each changed step that already ran \
-      needs a decision: `--rerun STEP` runs the edited version, `--accept STEP` keeps its result. \
-      Exits with 75 and prints the next command if a decision is missing, or with 65 if the edited \
-      runbook is incompatible.
+      are reattached, and failed tasks are retried.
+
+      `--adopt` shows how the edited runbook differs and asks for confirmation (`--yes` confirms \
+      only that, and undoes nothing). If a finished step differs, it exits with 75 and prints two \
+      commands. `--rewind` undoes the run back to that step and goes forward again; a step with \
+      `no rollback` in the way needs `--rerun` or `--accept`. `--adopt --accept STEP` keeps what is \
+      finished. Exits with 65 if the edit can't be taken without a rewind, or at all.
 
       With `--limit` nothing starts on other hosts. Later steps wait until a step has finished on \
       all of its hosts, and a rollback waits until it can undo them all: the run exits with 75 and \
@@ -40,12 +43,12 @@ struct ResumeCommand: Command {
 
   @Argument(help: "A run id, id prefix or runbook name.") var run: String?
   @Option(
-    help: ArgumentHelp("A task in doubt to rerun; may be repeated.", valueName: "step[@host]")
+    help: ArgumentHelp("A task to run again, finished or in doubt; may be repeated.", valueName: "step[@host]")
   )
   var rerun: [String] = []
   @Option(
     help: ArgumentHelp(
-      "A task in doubt to accept as done; may be repeated.", valueName: "step[@host]")
+      "A task to take as done: in doubt, edited, or failed and finished by hand; may be repeated.", valueName: "step[@host]")
   )
   var accept: [String] = []
   @Option(
@@ -57,11 +60,15 @@ struct ResumeCommand: Command {
   var approve: [String] = []
   @Option(
     help: ArgumentHelp(
-      "With --approve or --adopt: only if the question or the edit is the one that was shown with this mark.",
+      "With --approve, --adopt or a rewind: only if the question or the edit is the one that was shown with this mark.",
       valueName: "mark"))
   var seen: String?
   @Flag(help: "Continue with the edited runbook, after showing what changed.")
   var adopt = false
+  @Flag(help: "Like --adopt, but first undo the run back to the first step that differs.")
+  var rewind = false
+  @Option(help: ArgumentHelp("Undo the run back to this step or phase, and go forward again.", valueName: "step[#batch]"))
+  var rewindTo: String?
   @OptionGroup var override: OverrideOption
   @Flag(help: "Override all those safeguards but the last four. Prefer --override.")
   var ignoreDrift = false
@@ -79,7 +86,7 @@ struct ResumeCommand: Command {
     if let task = rerun.first(where: accept.contains) {
       throw ValidationError("--rerun and --accept both name \(task): choose one")
     }
-    if seen != nil, !adopt, approve.count != 1 {
+    if seen != nil, !corrects, approve.count != 1 {
       throw ValidationError("--seen needs --adopt or a single --approve")
     }
   }
@@ -88,20 +95,27 @@ struct ResumeCommand: Command {
     let manner = WatchedRun.Manner(
       common: common, hosts: hosts, driving: driving,
       // With `--adopt`, `--yes` accepts only the edit, not the run's later questions.
-      confirmsAll: consent.confirmsAll && !adopt, isJSON: json, answers: answers.presets)
+      confirmsAll: consent.confirmsAll && !corrects, isJSON: json, answers: answers.presets)
     let overrides = try override.safeguards(of: "resume")
     let store = try await common.location.openStore()
     guard let summary = try await chosenRun(store) else { return .usage }
     if let record = summary.notStarted {
       throw CommandError.usage("run \(summary.id) never started, so there is nothing to resume", help: record.reason)
     }
-    if !adopt, !given.inputs.isEmpty || given.inventory != nil {
+    if !readsRunbook, !given.inputs.isEmpty || given.inventory != nil {
+      let decisions = rewindTo.map { ["--rewind-to", $0] } ?? rerun.flatMap { ["--rerun", $0] } + accept.flatMap { ["--accept", $0] }
+      let wish = (["--adopt"] + decisions).map { " " + Commands.quoted($0) }.joined() + otherOptions
       throw CommandError.usage(
         "a run keeps the inputs and the inventory that it started with",
         help: "to continue with different ones and the current runbook: "
           + "`\(manner.commands.resume(summary.id, wish))`")
     }
     if case .ended(.succeeded) = summary.state {
+      guard !rewind, rewindTo == nil else {
+        throw CommandError.usage(
+          "run \(summary.id) is done, so it can't rewind",
+          help: "undo it with `\(manner.commands.rollback(summary.id))`, then start a new run")
+      }
       guard run != nil || (rerun + accept + approve + skipRollback + without.hosts).isEmpty else {
         throw CommandError.usage(
           "no run can be resumed: the last one, \(summary.id), is done",
@@ -124,9 +138,9 @@ struct ResumeCommand: Command {
         return status
       }
     }
-    var edited: EditedRunbook?
+    var correction: RunCorrection?
     var options = manner.driveOptions
-    if adopt {
+    if corrects {
       // The changes are shown against the run as it is now.
       options.expectedEvents = options.expectedEvents ?? summary.eventCount
       // Fail now, instead of asking about an adoption that can't be carried out.
@@ -135,32 +149,37 @@ struct ResumeCommand: Command {
         throw try await rolledBack(summary, manner, store)
       }
       let state = try await store.state(of: summary.id)
-      let read = try EditedRunbook.of(state, inputs: given.values(), inventory: given.inventory)
-      try Person.current.mayEdit(state, to: read.plan)
-      if !read.warnings.isEmpty {
-        Output.error.write(
-          DiagnosticRenderer.render(read.warnings, color: common.errorStyle.isColored) + "\n")
-      }
+      let read = try await self.correction(of: state)
       if let stop = try await agree(to: read, state, manner) { return stop }
-      edited = read
+      correction = read
     }
     let resumeOptions = GivenOptions(
       rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) }, approved: approve,
       skippedRollbacks: skipRollback.map { TaskName($0) },
       ignoresDrift: ignoreDrift, overrides: overrides, only: only?.sorted(), without: without.hosts,
-      seen: adopt ? nil : seen, edited: edited)
+      seen: corrects ? nil : seen, correction: correction)
     let resumed: Result<RunSession, ResumeProblem>
     do {
       resumed = try await RunSession.resume(
         store, run: summary.id, resumeOptions.of, options: options)
     } catch {
-      await mentionEdits(of: summary, known: nil, manner, store)
+      if let state = try? await store.state(of: summary.id) { mentionEdits(of: state, changedFiles: [], manner) }
       throw error
     }
-    await mentionEdits(of: summary, known: try? resumed.get().before, manner, store)
-    let session: RunSession
+    if case .failure = resumed, let state = try? await store.state(of: summary.id) {
+      mentionEdits(of: state, changedFiles: [], manner)
+    }
+    var session: RunSession
     switch resumed {
-    case .success(let taken): session = taken
+    case .success(let taken):
+      session = taken
+      let files = readsRunbook ? [] : await RunCorrection.changedFiles(of: taken.opening.state)
+      mentionEdits(of: taken.before, changedFiles: files, manner)
+      session.opening.keep(files)
+    case .failure(.bypassesGuard(let place, let step)):
+      throw CommandError.usage(
+        "`\(place)` was skipped because of what `\(step)` had found, and has a guard that a rerun would pass by",
+        help: "go back instead: `\(manner.commands.resume(summary.id, " --rewind-to " + Commands.quoted(step)))`")
     case .failure(.isDone): return alreadyDone(summary, manner)
     case .failure(.isRolledBack): throw try await rolledBack(summary, manner, store)
     case .failure(.isClosed):
@@ -178,7 +197,7 @@ struct ResumeCommand: Command {
       throw CommandError.nothingToDecide(name, run: summary.id, doubts: doubts)
     case .failure(.ambiguous(let name, let steps)):
       throw CommandError.usage(
-        "several steps in doubt of run \(summary.id) are called `\(name)`",
+        "several steps of run \(summary.id) are called `\(name)`",
         help: "specify one: " + Words.list(steps, most: 8))
     case .failure(.cannotSkip(let name, let skippable)):
       throw CommandError.usage(
@@ -232,29 +251,7 @@ struct ResumeCommand: Command {
   /// The process that drives a run can be told to leave hosts behind, but takes no other option.
   private var asksNothingElse: Bool {
     [rerun, accept, approve, skipRollback, override.given].allSatisfy(\.isEmpty) && answers.presets.isEmpty
-      && !adopt && !ignoreDrift && !json && driving.expectedEvents == nil
-  }
-
-  /// Without `--adopt`, says if the runbook has been edited since the run started.
-  ///
-  /// - Parameter known: the run's state, if it has been read already.
-  @MainActor private func mentionEdits(
-    of run: RunSummary, known: RunState?, _ manner: WatchedRun.Manner, _ store: any RunStore
-  ) async {
-    if adopt { return }
-    var state = known
-    if state == nil { state = try? await store.state(of: run.id) }
-    guard let state,
-      let read = try? EditedRunbook.of(
-        state, inputs: given.values(), inventory: given.inventory, runsAnsible: false),
-      !read.review(state, rerun: [], accepted: []).difference.isEmpty
-    else { return }
-    let file = state.plan.origin.file
-    let line = Line(
-      "\(file) or its inventory has changed; run \(run.id) continues with the original. To see the changes:  "
-    )
-    Output.error.write(
-      line.ending(with: manner.commands.resume(run.id, " --adopt")).rendered(common.errorStyle))
+      && !corrects && !ignoreDrift && !json && driving.expectedEvents == nil
   }
 
   /// The run to resume. Without a name it is the last active run, if that is resumable and was
@@ -295,62 +292,6 @@ struct ResumeCommand: Command {
         commands: common.commands)
     Output.error.write(lines.rendered(common.errorStyle))
     return nil
-  }
-
-  /// Shows what the edited runbook changes and asks for consent. Returns nil to continue, or the exit status.
-  @MainActor private func agree(
-    to edited: EditedRunbook, _ state: RunState, _ manner: WatchedRun.Manner
-  ) async throws(CommandError) -> ExitStatus? {
-    let review = edited.review(
-      state, rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) },
-      without: without.hosts)
-    let text = DifferenceText(
-      review.difference, of: state.assuming(state.abandoning(without.hosts, by: "")),
-      to: edited.plan, edited.binding, commands: manner.commands)
-    manner.output.write((text.lines + text.repeated(review.repeated) + text.kept(review.keptValues)).rendered(manner.style))
-    var problems = review.problems
-    if problems.isEmpty, !ignoreDrift, try !override.safeguards(of: "resume").contains(.replacedHost),
-      !review.hostsToRecognize.isEmpty {
-      let access = manner.knowing(state.description).hosts.access
-      problems = await ReplacedHosts.among(review.hostsToRecognize, of: state.runID, access)
-        .map(AdoptionProblem.hostReplaced)
-    }
-    guard problems.isEmpty else { throw .cannotAdopt(problems, run: state.runID) }
-    if !review.undecided.isEmpty {
-      for one in review.undecided {
-        manner.output.write(
-          text.undecided(one.step, one.tasks, isGone: one.isGone, wish: wish)
-            .rendered(manner.style))
-      }
-      return .stopped
-    }
-    let mark = edited.mark(of: review)
-    let isAsSeen = seen ?? mark == mark
-    if !isAsSeen { manner.output.write("These are not the changes that you saw.\n") }
-    if isAsSeen, review.difference.isEmpty || consent.confirmsAll { return nil }
-    guard manner.isAttended else {
-      manner.output.write(
-        "Nothing was changed. To continue with the edited runbook:  "
-          + manner.commands.resume(state.runID, wish + " --yes --seen " + mark) + "\n")
-      return .stopped
-    }
-    if Terminal.isYes(to: "Continue with the edited runbook?", on: manner.output) { return nil }
-    manner.output.write(
-      "Nothing was changed. To continue without it:  "
-        + manner.commands.resume(state.runID, Commands.limit(limit.given)) + "\n")
-    return .stopped
-  }
-
-  /// The adoption options given so far, to repeat in a suggested command.
-  private var wish: String {
-    var words = ["--adopt"]
-    words += rerun.flatMap { ["--rerun", $0] } + accept.flatMap { ["--accept", $0] }
-    words += skipRollback.flatMap { ["--skip-rollback", $0] }
-    words += given.inputs.flatMap { ["--input", $0] }
-    words += override.given.flatMap { ["--override", $0] }
-    if let inventory = given.inventory { words += ["--inventory", inventory] }
-    return words.map { " " + Commands.quoted($0) }.joined() + Commands.limit(limit.given)
-      + Commands.without(without.hosts)
   }
 
   @MainActor private func rolledBack(
@@ -398,18 +339,18 @@ private struct GivenOptions: Sendable {
   var only: [String]?
   var without: [String]
   var seen: String?
-  var edited: EditedRunbook?
+  var correction: RunCorrection?
 
   func of(_ state: RunState) -> ResumeOptions {
     var resumeOptions = ResumeOptions()
-    resumeOptions.review = edited?.review(state, rerun: rerun, accepted: accepted, without: without)
+    resumeOptions.correction = correction?.review(state)
     resumeOptions.without = without
     resumeOptions.seen = seen
     resumeOptions.rerun = rerun
     resumeOptions.accepted = accepted
     resumeOptions.skippedRollbacks = skippedRollbacks
     // A step is named as everywhere else: by its name or its path.
-    let questions = (edited.map { PlanIndex($0.plan).steps } ?? state.index.steps).filter {
+    let questions = (correction?.edited.map { PlanIndex($0.plan).steps } ?? state.index.steps).filter {
       if case .confirm? = $0.action { true } else { false }
     }
     let waiting = Set(state.questions.map(\.step)).intersection(questions.map(\.path)).map {

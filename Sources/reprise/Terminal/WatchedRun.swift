@@ -103,7 +103,7 @@ import Synchronization
     await screen.close()
     interruptions.runIsOver()
     let newEvents = recorded.withLock(\.self)
-    await close(end, state, manner, hasRecorded: newEvents > 0)
+    if end != .stopped(.rewound) { await close(end, state, manner, hasRecorded: newEvents > 0) }
     let status =
       session.isRollbackRequested && end == .ended(.rolledBack) ? ExitStatus.done : ExitStatus(end)
     // Notifications may be slow. The result is already printed, so a signal may now end the process.
@@ -111,6 +111,10 @@ import Synchronization
     await messenger.finish(session.run)
     if newEvents == 0, case .journalFailed(let error) = end { await refused?(error) }
     interruptions.stop()
+    if end == .stopped(.rewound) {
+      interruptions.restoreSignals()
+      return try await goOn(afterRewindOf: state, events: session.eventCount + newEvents, manner)
+    }
     if manner.isAttended, end == .stopped(.inDoubt) {
       interruptions.restoreSignals()
       let events = session.eventCount + newEvents
@@ -119,6 +123,19 @@ import Synchronization
       }
     }
     return status
+  }
+
+  /// The edited runbook may have other secrets, hosts and receivers, so it gets a session of its own.
+  private func goOn(afterRewindOf state: RunState, events: Int, _ manner: Manner) async throws -> ExitStatus {
+    var options = manner.driveOptions
+    options.expectedEvents = events
+    let resumed = try await RunSession.resume(
+      session.store, run: session.run, { _ in ResumeOptions(afterRewindOf: state) }, options: options)
+    guard case .success(let next) = resumed else {
+      await close(.stopped(.rewound), state, manner, hasRecorded: true)
+      return .stopped
+    }
+    return try await WatchedRun(session: next, expected: expected).drive(manner)
   }
 
   /// Asks once whether to restore or leave all files that were changed after the run left them. Returns the

@@ -18,6 +18,8 @@ struct HostLedger: Codable, Sendable {
 
   mutating func pin(_ site: Target, of step: StepPath) { sites[step] = site }
 
+  mutating func unpin(_ steps: Set<StepPath>) { for step in steps { sites[step] = nil } }
+
   mutating func remember(_ rows: [GroupID: Set<Host>]) { removedRows.merge(rows) { $0.union($1) } }
 
   mutating func rename(_ new: StepRenaming) {

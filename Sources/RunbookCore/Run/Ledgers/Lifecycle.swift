@@ -56,7 +56,7 @@ struct Lifecycle: Codable, Sendable {
     case .closeRequested(let by):
       cancelledBy = by
       closedBy = by
-    case .rollbackStarted:
+    case .rollbackStarted, .rewindStarted:
       // While a cancel is pending only an operator can start a rollback, and that overrides the cancel.
       cancelledBy = nil
     case .overridden(.shortList, _): allowsShortLists = true

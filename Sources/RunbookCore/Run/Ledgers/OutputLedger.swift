@@ -32,6 +32,21 @@ struct OutputLedger: Codable, Sendable {
     secretWriters[slot] = nil
   }
 
+  /// Readers outside the batch see the latest of the values that are kept.
+  ///
+  /// - Parameter kept: oldest first.
+  mutating func forget(_ slots: Set<OutputSlot>, keeping kept: [OutputSlot]) {
+    let former = self
+    for slot in slots.flatMap(Self.withOuterSlots) {
+      forget(slot)
+      unknown.remove(slot)
+    }
+    for slot in kept {
+      if let value = former.values[slot] { set(slot, to: value) }
+      if let writer = former.secretWriters[slot] { hold(slot, writer: writer, isReload: false) }
+    }
+  }
+
   mutating func hold(_ slot: OutputSlot, writer: TaskID, isReload: Bool) {
     // A value that a later owner only reloaded must not replace that of a later batch.
     for slot in isReload ? [slot] : Self.withOuterSlots(slot) { secretWriters[slot] = writer }

@@ -60,9 +60,19 @@ struct ScopeLedger: Codable, Sendable {
 
   mutating func reopen(_ reopening: ScopeReopening) {
     for scope in reopening.rollbacks { rollbacks[scope] = nil }
-    enteredScopes.subtract(reopening.decisions)
-    leftOutScopes.subtract(reopening.decisions)
-    for place in reopening.decisions {
+    forget(decisions: reopening.decisions)
+  }
+
+  mutating func forget(_ places: Set<Instance>, files slots: [FileSlot]) {
+    for place in places { rollbacks[place] = nil }
+    for slot in slots { files[slot] = nil }
+    forget(decisions: places)
+  }
+
+  private mutating func forget(decisions: Set<Instance>) {
+    enteredScopes.subtract(decisions)
+    leftOutScopes.subtract(decisions)
+    for place in decisions {
       steps[place] = nil
       iterations[place] = nil
     }

@@ -3,6 +3,8 @@ struct TaskLedger: Codable, Sendable {
   private(set) var tasks: StateTable<TaskState> = .init()
   /// The `excludedTasks` tasks, collected each time the run was resumed after it had ended.
   private(set) var previouslyExcluded: Set<TaskID> = []
+  /// The temporary changes that a rollback has made again, and not taken back yet.
+  private(set) var reinstated: Set<TaskID> = []
   /// The tasks in doubt, which saves scanning all tasks.
   private var inDoubt: Set<TaskID> = []
   private var ends: Int = 0
@@ -97,11 +99,25 @@ struct TaskLedger: Codable, Sendable {
       $0.undo = .ended(outcome)
       $0.undoneAt = time
     }
+    if outcome.isGood { reinstated.remove(id) }
     // This file was restored after `apply` had run for the other restored files: run `apply` again.
     for apply in applies(after: id, in: index) {
       if case .ended? = tasks[apply]?.undo { update(apply) { $0.undo = .none } }
     }
   }
+
+  mutating func skipRollback(_ id: TaskID, by person: String) {
+    update(id) { $0.skipRollback(by: person) }
+    reinstated.remove(id)
+  }
+
+  mutating func reinstate(_ id: TaskID) {
+    update(id) { $0.reopen() }
+    reinstated.insert(id)
+  }
+
+  /// The run goes forward inside them, and their blocks take them back.
+  mutating func endReinstatement() { reinstated = [] }
 
   /// Unlike the plan alone, this knows of the files that a task wrote before an adoption replaced its action.
   func applies(after id: TaskID, in index: PlanIndex) -> [TaskID] {
@@ -121,6 +137,7 @@ struct TaskLedger: Codable, Sendable {
     tasks = StateTable(tasks.values.filter { !ids.contains($0.id) })
     inDoubt.subtract(ids)
     unfinished.subtract(ids)
+    previouslyExcluded.subtract(ids)
     byBatch = byBatch.mapValues { $0.filter { !ids.contains($0) } }
     recountOpenWork()
   }
@@ -128,6 +145,7 @@ struct TaskLedger: Codable, Sendable {
   /// For a resume after the run has ended: failed rollbacks start again, and excluded tasks may start.
   mutating func reopenFailures(excluded: [TaskID]) {
     previouslyExcluded.formUnion(excluded)
+    for id in reinstated where tasks[id]?.hasFailed == true && tasks[id]?.isUndoneBadly == false { reinstate(id) }
     for (id, task) in tasks where task.isUndoneBadly { update(id) { $0.undo = .none } }
   }
 
@@ -166,6 +184,7 @@ struct TaskLedger: Codable, Sendable {
     unfinished = Set(unfinished.map { new($0) })
     byBatch = byBatch.mapValues { $0.map { new($0) } }
     inDoubt = Set(inDoubt.map { new($0) })
+    reinstated = Set(reinstated.map { new($0) })
     previouslyExcluded = Set(previouslyExcluded.map { new($0) })
     recountOpenWork()
   }

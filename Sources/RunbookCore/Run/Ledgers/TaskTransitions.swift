@@ -89,6 +89,13 @@ extension TaskState {
     if round == .outputs { outputsSet.subtract(outputs) }
   }
 
+  /// If they fail again, `retry` starts no further attempt.
+  mutating func retryChecks(rereading outputs: [String], at time: Timestamp) {
+    (attemptsInSeries, wasCancelled, outputFailure) = (0, false, nil)
+    lastAnswers.removeAll { $0.stage == .check || $0.stage == .output }
+    begin(.outputs, rereading: outputs, at: time)
+  }
+
   /// - Parameter isSeamless: this poll follows the previous one without a gap.
   mutating func polled(
     _ end: ExchangeEnd, _ answers: [ProbeAnswer], isSeamless: Bool, at time: Timestamp

@@ -78,6 +78,9 @@ struct ConfirmationPage {
       return list(words("Affects", "Concerne"), option.tasks)
         + DoubtCards(view: view).evidence(option.tasks[0])
     case .skipRollback: return list(words("Will not be undone", "Ne sera pas défait"), option.tasks)
+    case .rewind:
+      let offer = option.decision.rewindOffer(for: view.summary, view.state)
+      return offer.map { Markup.lines(CorrectionText($0, commands: Commands()).lines) } ?? ""
     case .resume: return FailureCards(view: view).drift
     case .stop, .accept, .resumeOnAllHosts: return ""
     }

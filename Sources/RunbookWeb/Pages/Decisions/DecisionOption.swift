@@ -12,7 +12,11 @@ struct DecisionOption {
 
   /// Nil if the decision is not available.
   init?(_ decision: RunDecision, _ view: RunView) {
-    if let name = decision.task {
+    if case .rewind = decision {
+      guard view.reader.mayMake(decision), decision.rewindOffer(for: view.summary, view.state) != nil
+      else { return nil }
+      tasks = []
+    } else if let name = decision.task {
       let offered = view.available.filter { $0.name == decision.name }.compactMap(\.task)
       tasks = name.fitting(view.state.tasks.keys)
         .filter { id in offered.contains { $0.fits(id) && $0.step == id.step } }
@@ -67,7 +71,7 @@ struct DecisionOption {
     switch decision {
     case .stop, .accept, .resumeOnAllHosts: false
     case .resume(let ignoresDrift): ignoresDrift
-    case .cancel, .rollback, .close, .rerun, .skipRollback, .without, .continueWithout: true
+    case .cancel, .rollback, .close, .rerun, .skipRollback, .without, .continueWithout, .rewind: true
     }
   }
 
@@ -104,6 +108,7 @@ extension RunDecision.Option {
     switch self {
     case .ignoreDrift: "ignore_drift"
     case .allHosts: "all_hosts"
+    case .repeatIrreversible: "repeat_irreversible"
     case .pastPointOfNoReturn: "past_point_of_no_return"
     }
   }

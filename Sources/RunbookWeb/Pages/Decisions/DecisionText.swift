@@ -74,6 +74,13 @@ struct DecisionText {
         )
       case .without(let hosts, let decision): Self.without(hosts, decision, words)
       case .continueWithout(let hosts): Self.without(hosts, decision, words)
+      case .rewind(let step, _):
+        (
+          words("Rewind to \(step)", "Revenir à \(step)"),
+          words(
+            "Undoes this step and all later ones, forgets their results and approvals, and goes forward again.",
+            "Défait cette étape et les suivantes, oublie leurs résultats et approbations, puis repart en avant.")
+        )
       case .accept: Self.accept(task, view)
       case .rerun: Self.rerun(task, view)
       case .skipRollback:
@@ -96,6 +103,14 @@ struct DecisionText {
         words(
           "Resumes, and stops again unless the host or a check settles the doubt.",
           "Reprend, et s'arrête de nouveau si ni l'hôte ni un contrôle ne lève le doute.")
+      )
+    }
+    if state.corrections.rewind != nil {
+      return (
+        words("Resume the rewind", "Reprendre le retour"),
+        words(
+          "Undoes what is left to undo, then goes forward again.",
+          "Défait ce qui reste à défaire, puis repart en avant.")
       )
     }
     switch state.rollbacks[Instance("")] {
@@ -141,8 +156,8 @@ struct DecisionText {
       return (
         words("Retry and resume", "Réessayer et reprendre"),
         words(
-          "Runs the failed tasks again, then continues. Nothing that succeeded is repeated.",
-          "Relance les tâches en échec, puis continue. Rien de ce qui a réussi n'est refait.")
+          "Runs the failed tasks again, their actions too, then continues. Nothing that succeeded is repeated.",
+          "Relance les tâches en échec, actions comprises, puis continue. Rien de ce qui a réussi n'est refait.")
       )
     }
     return (

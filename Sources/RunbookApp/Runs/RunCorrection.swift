@@ -1,0 +1,72 @@
+import RunbookCore
+import RunbookEngine
+import RunbookReport
+import RunbookSystem
+
+/// All that an operator has corrected about a stopped run, and what they want done about it.
+package struct RunCorrection: Sendable {
+  /// Nil if the run keeps its runbook.
+  package let edited: EditedRunbook?
+  package let changedFiles: [UploadedFile]
+  package let wish: CorrectionReview.Wish
+
+  package init(edited: EditedRunbook?, changedFiles: [UploadedFile], wish: CorrectionReview.Wish) {
+    (self.edited, self.changedFiles, self.wish) = (edited, changedFiles, wish)
+  }
+
+  /// The uploaded files whose content is different now. One that is gone is no correction.
+  package static func changedFiles(of state: RunState) async -> [UploadedFile] {
+    let uploaded = UploadedFile.all(in: state)
+    let checksums = await LocalFileReading().checksums(of: Set(uploaded.map(\.path)))
+    return uploaded.filter { ![$0.checksum, ""].contains(checksums[$0.path] ?? "") }
+  }
+
+  package func review(_ state: RunState) -> CorrectionReview {
+    CorrectionReview(
+      state, adopting: edited?.adoption, changedFiles: changedFiles, wish: wish,
+      by: Person.current.description)
+  }
+
+  /// What differs, and what a rewind would do about it.
+  package func lines(_ review: CorrectionReview, _ commands: Commands) -> [Line] {
+    let effects = CorrectionText(review.offer, commands: commands).lines
+    guard let edited, !review.difference.isEmpty || effects.isEmpty else { return effects }
+    let text = DifferenceText(
+      review.difference, of: review.offer.state, to: edited.plan, edited.binding, commands: commands)
+    guard review.rewind == nil, let adoption = review.adoption else { return text.lines + effects }
+    return text.lines + text.repeated(adoption.repeated) + text.kept(adoption.keptValues) + effects
+  }
+
+  /// Identifies the changes that a person has seen, for `--seen`.
+  package func mark(of review: CorrectionReview) -> String {
+    Mark.of(
+      [String(describing: review.difference)] + (edited?.sources.values.sorted() ?? [])
+        + (edited?.binding.hosts.map(\.account) ?? []) + changedFiles.map(\.path))
+  }
+}
+
+extension CommandError {
+  package static func cannotRewind(
+    _ refusal: CorrectionReview.Refusal, _ state: RunState, _ commands: Commands
+  ) -> CommandError {
+    let run = state.runID
+    return switch refusal {
+    case .notReached(let name):
+      .usage(
+        "run \(run) has not reached `\(name)`, so it can't go back there",
+        help: "`\(commands.show(run))` shows its steps")
+    case .ambiguous(let name, let steps):
+      .usage(
+        "several steps of run \(run) are called `\(name)`",
+        help: "specify one: " + Words.list(steps, most: 8))
+    case .pointOfNoReturn(let step):
+      .usage(
+        "run \(run) has crossed the point of no return at \(step), and can't rewind past it",
+        help: "keep what is finished: `\(commands.resume(run, " --adopt"))`")
+    case .isRollingBack:
+      .usage(
+        "run \(run) is being rolled back as a whole, so it can't rewind",
+        help: "finish that first: `\(commands.resume(run))`")
+    }
+  }
+}

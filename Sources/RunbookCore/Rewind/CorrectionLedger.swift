@@ -1,0 +1,70 @@
+/// The rewind that is underway, and what earlier corrections have left behind.
+package struct CorrectionLedger: Codable, Sendable {
+  /// Nil once everything is undone.
+  package private(set) var rewind: Rewind?
+  /// The edit that the run takes after its rewind. Only a new owner can, since secrets and hosts may differ.
+  package private(set) var pendingAdoption: Adoption?
+  /// Changes of forgotten tasks that no rollback has undone.
+  package private(set) var remainders: [Remainder] = []
+  /// How many attempts a task had before it was forgotten. The hosts tell a first attempt by its number.
+  private(set) var earlierAttempts: [TaskID: Int] = [:]
+  /// Results and skips from before a correction, which the run has kept.
+  package private(set) var outdatedTasks: Set<TaskID> = []
+  package private(set) var outdatedSkips: Set<Instance> = []
+
+  /// The undoing is over, and the run waits for the owner that adopts the edit.
+  package var awaitsAdoption: Bool { rewind == nil && pendingAdoption != nil }
+
+  mutating func apply(_ event: Event) {
+    switch event {
+    case .rewindStarted(let rewind):
+      (self.rewind, pendingAdoption) = (rewind, rewind.adoption)
+      self.rewind?.adoption = nil
+    case .rollbackStarted(Instance("")): (rewind, pendingAdoption) = (nil, nil)
+    case .adopted: pendingAdoption = nil
+    case .rollbackTaskEnded(let id, .done), .rollbackTaskEnded(let id, .doneByCheck): update(id)
+    case .scopeEntered(let place), .scopeLeftOut(let place), .stepLeftOut(let place),
+      .stepStarted(let place, _):
+      if !outdatedSkips.isEmpty { outdatedSkips.remove(place) }
+    default: break
+    }
+  }
+
+  /// Nothing of the task is from before a correction any more.
+  mutating func update(_ id: TaskID) { if !outdatedTasks.isEmpty { outdatedTasks.remove(id) } }
+
+  mutating func keep(_ tasks: [TaskID], skips: Set<Instance>) {
+    outdatedTasks.formUnion(tasks)
+    outdatedSkips.formUnion(skips)
+  }
+
+  mutating func forget(_ past: Forgetting) {
+    outdatedTasks = outdatedTasks.subtracting(past.attempts.keys).union(past.kept)
+    outdatedSkips.subtract(past.places)
+    earlierAttempts.merge(past.attempts.filter { $0.value > 0 }, uniquingKeysWith: +)
+    remainders = (remainders + past.remainders).withoutRepeats
+    rewind = nil
+  }
+
+  mutating func rename(_ new: StepRenaming) {
+    outdatedTasks = Set(outdatedTasks.map { new($0) })
+    outdatedSkips = Set(outdatedSkips.map { Instance(new($0.path), batch: $0.batch) })
+    earlierAttempts = Dictionary(earlierAttempts.map { (new($0), $1) }, uniquingKeysWith: +)
+  }
+}
+
+extension CorrectionLedger {
+  /// What the rewind that is underway undoes.
+  package func stretch(in index: PlanIndex) -> Stretch? {
+    rewind.map { Stretch(from: $0.places, in: index) }
+  }
+
+  /// The tasks of a stretch whose result or effect stands.
+  static func results(in stretch: Stretch, of state: RunState) -> [TaskID] {
+    stretch.tasks(in: state).filter { task in
+      guard let step = state.index.step(task.id.step), !task.isUndoneWell else { return false }
+      return step.changesHost && (task.isTouched || state.mayBeActing(task))
+        || task.hasSucceeded && step.rollbackBlock == nil
+    }.map(\.id)
+  }
+}

@@ -1,0 +1,47 @@
+/// The two ways in which a run can take a correction, as they are shown before an operator chooses.
+package struct CorrectionOffer: Sendable {
+  package struct Rewinding: Sendable {
+    package let plan: RewindPlan
+    /// The tasks without a rollback that the operator has chosen not to run again.
+    package let kept: [TaskID]
+    /// The arguments of `--rerun` and `--accept` that settle every decision in its way.
+    package let rerun: [String]
+    package let accepted: [String]
+
+    package init(plan: RewindPlan, kept: [TaskID], rerun: [String], accepted: [String]) {
+      (self.plan, self.kept, self.rerun, self.accepted) = (plan, kept, rerun, accepted)
+    }
+  }
+
+  package struct Keeping: Sendable {
+    package let rerun: [String]
+    package let accepted: [String]
+
+    package init(rerun: [String], accepted: [String]) {
+      (self.rerun, self.accepted) = (rerun, accepted)
+    }
+  }
+
+  /// The run before the correction.
+  package let state: RunState
+  package var changedFiles: [UploadedFile] = []
+  /// Nil if nothing that the run has reached differs, or if it can't go back.
+  package var rewinding: Rewinding?
+  /// The point of no return that rules a rewind out.
+  package var barrier: Instance?
+  /// Nil if the edit contradicts what is finished, or the operator has asked for a rewind.
+  package var keeping: Keeping?
+  /// The arguments that ask for the rewind.
+  package var rewindWords: [String] = []
+  /// The rewind needs nobody's word.
+  package var isAutomatic: Bool = false
+
+  package init(_ state: RunState) { self.state = state }
+
+  /// Identifies the edit together with the changes that a rewind would reach, for `--seen`.
+  package func rewindMark(editMark: String) -> String {
+    guard let plan = rewinding?.plan, !isAutomatic else { return editMark }
+    let changes = plan.stretch.tasks(in: state).filter(\.isTouched).map(\.id.description)
+    return Mark.of([editMark] + changes.sorted())
+  }
+}

@@ -1,0 +1,49 @@
+/// What a run drops at the end of a rewind. Afterwards its state is that of a run that has never come further, so the
+/// scheduler needs to know nothing about it. The events stay, and with them the history and the logs.
+struct Forgetting {
+  /// The tasks to drop, each with the number of its attempts.
+  private(set) var attempts: [TaskID: Int] = [:]
+  private(set) var kept: Set<TaskID> = []
+  /// The steps and blocks whose conditions, hosts, iterations and rollbacks are decided again.
+  private(set) var places: Set<Instance> = []
+  private(set) var remainders: [Remainder] = []
+  private(set) var slots: Set<OutputSlot> = []
+  /// The tasks that stay and that share a step with a dropped one, in the order in which they ended.
+  private(set) var earlierWriters: [TaskID] = []
+
+  init(_ rewind: Rewind, in state: RunState) {
+    let stretch = Stretch(from: rewind.places, in: state.index)
+    kept = Set(rewind.kept.filter { state.tasks[$0]?.hasSucceeded == true })
+    for task in stretch.tasks(in: state) where !kept.contains(task.id) {
+      attempts[task.id] = task.attempts.count
+      remainders += Self.causes(leftBy: task, in: state).map { Remainder(task: task.id, cause: $0) }
+      slots.formUnion(Self.slots(of: task.id, in: state))
+    }
+    let writers = Set(slots.map(\.step))
+    earlierWriters = state.tasks { writers.contains($0.id.step) && attempts[$0.id] == nil }
+      .sorted { $0.endOrder ?? .max < $1.endOrder ?? .max }.map(\.id)
+    // A kept task is known by the number of its item or batch.
+    let loops = Set(kept.flatMap { state.index.ancestry(of: $0.instance) })
+      .intersection(state.iterations.keys)
+    places = Stretch.reached(in: state).union(state.rollbacks.keys).filter(stretch.contains)
+      .subtracting(loops)
+  }
+
+  static func slots(of id: TaskID, in state: RunState) -> [OutputSlot] {
+    (state.index.step(id.step)?.outputs ?? []).map { state.slot(of: $0.name, by: id) }
+  }
+
+  private static func causes(leftBy task: TaskState, in state: RunState) -> [Remainder.Cause] {
+    let reason: String? =
+      if let person = task.rollbackSkippedBy {
+        "\(person) skipped its rollback"
+      } else if ChangeRecord.isOrphaned(task, in: state) {
+        ChangeRecord.reasonForOrphans
+      } else if task.isTouched, !state.hasOnlyLooked(task) {
+        state.index.step(task.id.step)?.reasonForNoRollback ?? state.reasonThatBlockLeaves(task.id)
+      } else {
+        nil
+      }
+    return task.changeLog.remainders + (reason.map { [.beforeRewind($0)] } ?? [])
+  }
+}

@@ -1,0 +1,60 @@
+/// What a rewind to some places would do.
+package struct RewindPlan: Sendable {
+  package let stretch: Stretch
+  /// In the order of the rollback.
+  package let undone: [TaskID]
+  /// The tasks that have acted or have a result, and that run again if the run comes to them.
+  package let repeated: [TaskID]
+  /// Changes that have or may have succeeded, and have no rollback. Each needs a decision.
+  package let irreversible: [TaskID]
+  /// A crossed point of no return that is in the way.
+  package let barrier: Instance?
+  /// It undoes nothing, and repeats only reads and questions.
+  package let isHarmless: Bool
+  /// It would drop nothing but failures and unfinished work, which a resume takes up anyway.
+  package let dropsNoResult: Bool
+
+  package init(to places: [Instance], in state: RunState) {
+    let index = state.index
+    let stretch = Self.closure(of: Stretch(from: places, in: index), in: state)
+    let tasks = stretch.tasks(in: state)
+    let inside = Set(tasks.map(\.id))
+    let changes = tasks.filter { task in
+      index.step(task.id.step)?.changesHost == true && (task.isTouched || state.mayBeActing(task))
+    }
+    self.stretch = stretch
+    undone = state.undoOrder(index.root, Instance(""), isForecast: true, where: inside.contains)
+      .joined().filter { state.tasks[$0]?.isUndoneWell != true }.withoutRepeats
+    repeated = tasks.filter { task in
+      (task.isTouched || task.hasSucceeded) && index.step(task.id.step)?.rollbackBlock == nil
+    }.map(\.id)
+    irreversible = changes.filter { task in
+      index.step(task.id.step)?.reasonForNoRollback != nil && !state.hasOnlyLooked(task)
+        && (!task.hasFailed || state.lastAction(of: task.id)?.end?.status == 0)
+    }.map(\.id)
+    barrier = state.barrier().last { point in !stretch.starts.allSatisfy { index.follows($0, point) }
+    }
+    isHarmless = undone.isEmpty && changes.isEmpty
+    dropsNoResult =
+      !tasks.contains(where: \.hasSucceeded)
+      && Stretch.reached(in: state).filter(stretch.contains).allSatisfy {
+        state.steps[$0]?.isLeftOut == false
+      }
+  }
+
+  /// A rewind can't end in the middle of something that is undone or remembered as a whole.
+  private static func closure(of stretch: Stretch, in state: RunState) -> Stretch {
+    let index = state.index
+    let tasks = stretch.tasks(in: state)
+    let rolledBack = stretch.starts.flatMap(index.ancestry).filter { state.rollbacks[$0] != nil }
+    let blocks = Set(tasks.filter(\.isTouched).compactMap { index.rollbackBlock(of: $0.id) })
+    // A host has one value for all batches. If a later batch has replaced it, this one must read it again.
+    let slots = Set(tasks.flatMap { Forgetting.slots(of: $0.id, in: state) })
+    let overwritten = state.tasks.keys.filter { id in
+      !id.batch.isEmpty && stretch.starts.contains { $0.batch.starts(with: id.batch) }
+        && !slots.isDisjoint(with: Forgetting.slots(of: id, in: state))
+    }.map(\.instance)
+    let wider = stretch.extended(to: rolledBack + blocks + overwritten)
+    return Set(wider.starts) == Set(stretch.starts) ? stretch : closure(of: wider, in: state)
+  }
+}

@@ -1,0 +1,18 @@
+/// The failed tasks that an operator may finish by hand, and then `--accept`.
+package enum ByHand {
+  /// The action has run, so no requirement is passed over. An output that it was to print must exist.
+  package static func tasks(in state: RunState) -> [TaskID] {
+    let reinstated = state.reinstated.filter { state.tasks[$0]?.hasFailed == true }
+    return (state.reopenable + reinstated.sorted { $0.description < $1.description }).filter { id in
+      guard let step = state.index.step(id.step), step.changesHost, state.tasks[id]?.isTouched == true,
+        !state.awaitsOperator(id), !Participation(of: id, in: state).isGone
+      else { return false }
+      return hasActed(id, in: state) || step.outputs.allSatisfy { $0.source != nil }
+    }
+  }
+
+  /// Whether the task's last attempt got as far as a successful action.
+  package static func hasActed(_ id: TaskID, in state: RunState) -> Bool {
+    state.tasks[id].flatMap(state.lastForwardAttempt)?.end?.status == 0
+  }
+}

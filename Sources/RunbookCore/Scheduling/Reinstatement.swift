@@ -1,0 +1,127 @@
+/// Undoes a change inside the temporary changes that it was made in. To roll back a finished batch here, the host is
+/// drained again, switched back, and only then returned to service:
+///
+///     step drain on web { run `drain` rollback at end `undrain` }
+///     step switch on web { run `link new` rollback `link old` }
+struct Reinstatement {
+  let undoing: RollbackScheduler.Undoing
+
+  /// Takes back the temporary changes that no turn needs any more, and makes those that the first group needs.
+  ///
+  /// - Parameter queue: the groups that are left; empty at the end of the rollback.
+  func prepare(for queue: ArraySlice<[UndoTurn]>, _ pass: inout SchedulingPass) -> Advancement {
+    let waiting = (queue.first ?? []).map(\.task).filter { isWaiting($0, pass.state) }
+    guard queue.isEmpty || !waiting.isEmpty else { return .ended }
+    let released = release(before: queue, &pass)
+    guard released == .ended else { return released }
+    let needed = Set(waiting.flatMap { pass.state.temporaryChanges(around: $0, isUndoing: true) })
+    for group in Self.inOrder(needed, pass.state.index) {
+      for id in group where isDue(id, pass.state) {
+        guard pass.state.cancelledBy == nil else { return .idle }
+        pass.record(.taskReinstated(id))
+      }
+      let progress = Self.make(group.filter(pass.state.reinstated.contains), &pass)
+      guard progress == .ended else { return progress }
+    }
+    return .ended
+  }
+
+  /// Whether the task's rollback is yet to start, and has something to do.
+  private func isWaiting(_ id: TaskID, _ state: RunState) -> Bool {
+    guard let task = state.tasks[id] else { return true }
+    return task.undo == .none && !state.isLeftBehind(id) && !state.hasOnlyLooked(task)
+  }
+
+  private func isDue(_ id: TaskID, _ state: RunState) -> Bool {
+    guard let task = state.tasks[id], task.isUndoneWell, task.rollbackSkippedBy == nil else {
+      return false
+    }
+    return undoing == .rewind || undoing.covers(id, in: state)
+  }
+
+  /// A rewind that ends inside a block leaves its temporary changes in place: the run goes on from there.
+  private func release(before queue: ArraySlice<[UndoTurn]>, _ pass: inout SchedulingPass)
+    -> Advancement
+  {
+    let held = pass.state.reinstated.filter { undoing.covers($0, in: pass.state) }
+    for group in Self.inOrder(held, pass.state.index).reversed()
+    where !Self.surrounds(group[0].instance, anyOf: queue, pass.state) {
+      let begun = group.filter { pass.state.tasks[$0].map { $0.phase != .toCome && $0.undo == .none } == true }
+      let made = Self.make(begun, &pass)
+      if made == .active { return made }
+      let progress = Advancement(
+        group.map { id in
+          pass.state.tasks[id].map { task in
+            pass.state.index.step(id.step).map(task.needsRollback) == true
+          } == true ? TaskRollback.advance(id, &pass) : pass.endRollback(id, .satisfied)
+        })
+      guard progress == .ended else { return progress }
+    }
+    return .ended
+  }
+
+  /// Nothing holds these actions back but what holds back a rollback.
+  private static func make(_ ids: [TaskID], _ pass: inout SchedulingPass) -> Advancement {
+    let gate = pass.gate
+    defer { pass.gate = gate }
+    if pass.state.cancelledBy == nil, pass.state.owner.refusedLocks.isEmpty,
+      pass.state.hostsToLock.isEmpty
+    {
+      pass.gate = StartGate()
+    }
+    return Advancement(
+      ids.compactMap { id in
+        pass.state.index.step(id.step).map { TaskScheduler($0).run(id, mayStart: true, &pass) }
+      })
+  }
+
+  private static func surrounds(
+    _ change: Instance, anyOf queue: ArraySlice<[UndoTurn]>, _ state: RunState
+  ) -> Bool {
+    let index = state.index
+    guard let own = index.node(of: change.path),
+      let block = index.ids(around: change.path).first(where: {
+        index[$0].undoneAtEnd.contains(change.path)
+      })
+    else { return false }
+    return queue.joined().contains { turn in
+      turn.task.batch.starts(with: change.batch)
+        && index.node(of: turn.task.step).map { $0 > own && index.contains(block, $0) } == true
+        && state.tasks[turn.task]?.isUndoneWell != true
+    }
+  }
+
+  /// The tasks of each step together, in the order of the runbook.
+  private static func inOrder(_ ids: Set<TaskID>, _ index: PlanIndex) -> [[TaskID]] {
+    func rank(_ id: TaskID) -> [Int] { [index.node(of: id.step) ?? 0] + id.batch }
+    return Dictionary(grouping: ids, by: \.instance).values.map { $0.sorted { $0.target < $1.target } }
+      .sorted { rank($0[0]).lexicographicallyPrecedes(rank($1[0])) }
+  }
+}
+
+extension Advancement {
+  /// Of tasks that advance together.
+  init(_ all: some Collection<Advancement>) {
+    self = [.active, .failed, .idle].first(where: all.contains) ?? .ended
+  }
+}
+
+extension PlanIndex {
+  /// Gathers the turns of each batch with temporary changes, so that only one such batch is out of service at a time.
+  func keepingBatchesTogether(_ groups: [[UndoTurn]]) -> [[UndoTurn]] {
+    guard hasTemporaryChanges else { return groups }
+    var firstPositions: [Instance: Int] = [:]
+    var loop: Instance?
+    let keys = groups.enumerated().map { position, turns -> [Int] in
+      let batches = batches(around: turns[0].task.instance).filter { batch in
+        node(named: batch.path).map { paths(in: $0).contains { step($0)?.isUndoneAtEnd == true } } == true
+      }
+      // No turn passes a step outside its loop, which may rest on all batches.
+      let own = batches.first.map { Instance($0.path, batch: $0.batch.dropLast()) }
+      if own != loop { (loop, firstPositions) = (own, [:]) }
+      for batch in batches where firstPositions[batch] == nil { firstPositions[batch] = position }
+      return batches.compactMap { firstPositions[$0] } + [position]
+    }
+    return groups.indices.sorted { keys[$0].lexicographicallyPrecedes(keys[$1]) }.map { groups[$0] }
+  }
+}

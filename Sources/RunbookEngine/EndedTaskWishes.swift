@@ -1,0 +1,38 @@
+import RunbookCore
+
+/// What `--rerun` and `--accept` mean for tasks that have ended, where they settle no doubt and no edit.
+struct EndedTaskWishes {
+  /// Finished tasks to run again.
+  private(set) var rerun: [TaskID] = []
+  /// The reads and questions that use their outputs, and so run again too.
+  private(set) var readers: [TaskID] = []
+  /// Failed tasks that an operator has finished by hand. Only their checks run.
+  private(set) var accepted: [TaskID] = []
+
+  init(rerun again: [TaskName], accepted done: [TaskName], in state: RunState) throws(ResumeProblem) {
+    if again.isEmpty, done.isEmpty { return }
+    let ended = state.tasks {
+      $0.outcome != nil && !state.isUndone($0.id) && state.index.step($0.id.step) != nil
+        && !Participation(of: $0.id, in: state).isGone
+    }.map(\.id)
+    for name in again {
+      rerun += try Self.tasks(name, among: ended, state).filter { state.tasks[$0]?.hasSucceeded == true }
+    }
+    for name in done { accepted += try Self.tasks(name, among: ByHand.tasks(in: state), state) }
+    let dependents = OutputReaders(of: rerun, in: state)
+    readers = dependents.tasks
+    if let place = dependents.skips.filter({ !state.index.guards(in: $0).isEmpty }).map(\.path).min() {
+      throw .bypassesGuard(place, rerun: rerun[0].step)
+    }
+  }
+
+  private static func tasks(_ name: TaskName, among ids: [TaskID], _ state: RunState)
+    throws(ResumeProblem) -> [TaskID]
+  {
+    let named = name.fitting(ids)
+    let steps = Set(named.map(\.step))
+    if steps.count > 1 { throw .ambiguous(name, steps: steps.sorted()) }
+    if steps.isEmpty { throw .noSuchDoubt(name, doubts: state.unsettled) }
+    return named
+  }
+}

@@ -1,0 +1,89 @@
+import RunbookCore
+
+/// What a rewind would undo and repeat, and the commands between which an operator chooses.
+package struct CorrectionText {
+  private let offer: CorrectionOffer
+  private let commands: Commands
+  private var state: RunState { offer.state }
+
+  package init(_ offer: CorrectionOffer, commands: Commands) {
+    self.offer = offer
+    self.commands = commands
+  }
+
+  /// Follows the lines of `DifferenceText`.
+  package var lines: [Line] { changedFiles + effects }
+
+  package var changedFiles: [Line] {
+    ReportPage.grouped(offer.changedFiles, by: \.path).map { files in
+      var line = Line(files[0].path, .strong)
+      line.append(" has changed since \(Words.list(names(files.flatMap(\.tasks)))) uploaded it.")
+      return line
+    }
+  }
+
+  private var effects: [Line] {
+    if let point = offer.barrier {
+      return [Line("The run can't rewind: it has crossed the point of no return at \(point.path).")]
+    }
+    guard let rewinding = offer.rewinding else { return [] }
+    let plan = rewinding.plan
+    let starts = plan.stretch.starts.map { $0.path + state.place([TaskID($0.path, batch: $0.batch)]) }
+    let again = plan.repeated.filter { !rewinding.kept.contains($0) }
+    if offer.isAutomatic {
+      let repeats = again.isEmpty ? "" : ", and repeats " + Words.list(names(again), most: 8)
+      return [Line("Nothing needs undoing, so the run goes back to \(Words.list(starts))\(repeats).")]
+    }
+    let stays = ReportPage.grouped(plan.irreversible.filter(again.contains), by: \.step).map { ids in
+      let reason = state.index.step(ids[0].step)?.reasonForNoRollback ?? ""
+      return "\(ids[0].step)\(state.place(ids)) (\(reason)), yet runs it again"
+    }
+    return [Line("A rewind goes back to \(Words.list(starts)). It")]
+      + rows("can't undo", stays, .attention) + rows("undoes", names(plan.undone))
+      + rows("repeats", names(again)) + rows("keeps", names(rewinding.kept))
+  }
+
+  /// One complete command for each way that is open; the rewind is the last.
+  ///
+  /// - Parameters:
+  ///   - given: the other options of the command, to be repeated: ` --input version=v3`.
+  ///   - mark: identifies the edit.
+  package func choices(given: String, mark: String) -> [Line] {
+    func command(_ words: [String], _ rerun: [String], _ accepted: [String], _ mark: String) -> String {
+      let all = words + rerun.flatMap { ["--rerun", $0] } + accepted.flatMap { ["--accept", $0] }
+      let options = all.map { " " + Commands.quoted($0) }.joined()
+      return commands.resume(state.runID, options + given + " --yes --seen " + mark)
+    }
+    var lines: [Line] = []
+    if offer.isAutomatic || offer.rewinding == nil && offer.keeping?.accepted.isEmpty == true {
+      return Line("Nothing was changed. To continue with the edited runbook:  ")
+        .ending(with: command(["--adopt"], offer.keeping?.rerun ?? [], [], mark))
+    }
+    if let keeping = offer.keeping {
+      lines += Line("To keep what is finished, and use the new version from here on:  ")
+        .ending(with: command(["--adopt"], keeping.rerun, keeping.accepted, mark))
+    }
+    if let rewinding = offer.rewinding {
+      let mark = offer.rewindMark(editMark: mark)
+      lines += Line("To rewind:  ")
+        .ending(with: command(offer.rewindWords, rewinding.rerun, rewinding.accepted, mark))
+    }
+    return [Line("Nothing was changed.")] + lines
+  }
+
+  /// Each step once, with its hosts and items.
+  private func names(_ ids: [TaskID]) -> [String] {
+    ReportPage.grouped(ids, by: \.step).map { $0[0].step + state.place($0) }
+  }
+
+  private func rows(_ label: String, _ texts: [String], _ tone: Tone = .strong) -> [Line] {
+    let most = 12
+    let shown = texts.count > most ? texts.prefix(most - 1) + ["and \(texts.count - most + 1) more steps"] : texts[...]
+    return shown.enumerated().map { position, text in
+      var line = Line("  " + (position == 0 ? label : ""))
+      line.pad(to: 14)
+      line.append(text, tone)
+      return line
+    }
+  }
+}

@@ -1,0 +1,111 @@
+import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookLanguage
+import RunbookReport
+import RunbookSystem
+
+/// `--adopt`, `--rewind` and `--rewind-to`.
+extension ResumeCommand {
+  var readsRunbook: Bool { adopt || rewind }
+  var corrects: Bool { readsRunbook || rewindTo != nil }
+
+  /// The options given so far, apart from decisions, to repeat in a suggested command.
+  var otherOptions: String {
+    var words = skipRollback.flatMap { ["--skip-rollback", $0] }
+    words += given.inputs.flatMap { ["--input", $0] }
+    words += override.given.flatMap { ["--override", $0] }
+    if let inventory = given.inventory { words += ["--inventory", inventory] }
+    return words.map { " " + Commands.quoted($0) }.joined() + Commands.limit(limit.given)
+      + Commands.without(without.hosts)
+  }
+
+  @MainActor func correction(of state: RunState) async throws -> RunCorrection {
+    let wish = CorrectionReview.Wish(
+      rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) },
+      without: without.hosts, rewinds: rewind, target: rewindTo.map { TaskName($0) })
+    guard readsRunbook else { return RunCorrection(edited: nil, changedFiles: [], wish: wish) }
+    let edited = try EditedRunbook.of(state, inputs: given.values(), inventory: given.inventory)
+    try Person.current.mayEdit(state, to: edited.plan)
+    if !edited.warnings.isEmpty {
+      Output.error.write(
+        DiagnosticRenderer.render(edited.warnings, color: common.errorStyle.isColored) + "\n")
+    }
+    return RunCorrection(
+      edited: edited, changedFiles: await RunCorrection.changedFiles(of: state), wish: wish)
+  }
+
+  /// Shows what the correction does and asks for consent. Returns nil to continue, or the exit status.
+  @MainActor func agree(
+    to correction: RunCorrection, _ state: RunState, _ manner: WatchedRun.Manner
+  ) async throws(CommandError) -> ExitStatus? {
+    let review = correction.review(state)
+    if let refusal = review.refusal { throw .cannotRewind(refusal, state, manner.commands) }
+    manner.output.write(correction.lines(review, manner.commands).rendered(manner.style))
+    let mark = correction.mark(of: review)
+    let choices = CorrectionText(review.offer, commands: manner.commands)
+      .choices(given: otherOptions, mark: mark).rendered(manner.style)
+    let problems = try await problems(of: review, manner)
+    if !problems.isEmpty {
+      let error = CommandError.cannotAdopt(problems, run: state.runID)
+      guard !review.problems.isEmpty, review.offer.rewinding != nil else { throw error }
+      Output.error.write(
+        ErrorText(commands: manner.commands, style: common.errorStyle).text(error))
+      manner.output.write(choices)
+      return ExitStatus(error)
+    }
+    let isAsSeen = seen.map { $0 == review.mark(of: mark) } ?? true
+    if !isAsSeen { manner.output.write("These are not the changes that you saw.\n") }
+    if review.isSettled, isAsSeen, review.isEmpty || consent.confirmsAll { return nil }
+    let isChoice = review.rewind == nil && review.offer.rewinding != nil
+    if review.isSettled, manner.isAttended {
+      let question =
+        isChoice
+        ? "Continue with the edited runbook, without a rewind?"
+        : review.rewind == nil || review.offer.isAutomatic
+          ? "Continue with the edited runbook?" : "Rewind?"
+      if Terminal.isYes(to: question, on: manner.output) { return nil }
+      if !isChoice {
+        manner.output.write(
+          "Nothing was changed. To continue without it:  "
+            + manner.commands.resume(state.runID, Commands.limit(limit.given)) + "\n")
+        return .stopped
+      }
+    }
+    manner.output.write(choices)
+    return .stopped
+  }
+
+  /// Without `--adopt`, says if the runbook or an uploaded file has been edited since.
+  @MainActor func mentionEdits(
+    of state: RunState, changedFiles: [UploadedFile], _ manner: WatchedRun.Manner
+  ) {
+    if readsRunbook { return }
+    let read = try? EditedRunbook.of(
+      state, inputs: given.values(), inventory: given.inventory, runsAnsible: false)
+    let isEdited = read?.review(state.corrected, rerun: [], accepted: []).difference.isEmpty == false
+    let edited =
+      (isEdited ? ["\(state.plan.origin.file) or its inventory"] : [])
+      + changedFiles.map(\.path).withoutRepeats
+    for file in edited {
+      let line = Line(
+        "\(file) has changed; run \(state.runID) continues with the original. To see the changes:  ")
+      Output.error.write(
+        line.ending(with: manner.commands.resume(state.runID, " --adopt"))
+          .rendered(common.errorStyle))
+    }
+  }
+
+  @MainActor private func problems(of review: CorrectionReview, _ manner: WatchedRun.Manner)
+    async throws(CommandError) -> [AdoptionProblem]
+  {
+    guard review.problems.isEmpty, !ignoreDrift,
+      try !override.safeguards(of: "resume").contains(.replacedHost),
+      let hosts = review.adoption?.hostsToRecognize, !hosts.isEmpty
+    else { return review.problems }
+    let state = review.offer.state
+    let access = manner.knowing(state.description).hosts.access
+    return await ReplacedHosts.among(hosts, of: state.runID, access)
+      .map(AdoptionProblem.hostReplaced)
+  }
+}
