@@ -53,7 +53,7 @@ package struct AdoptionReview: Sendable {
     var binding = binding
     // Keep hosts that already have tasks, even if the edited inventory lacks them.
     let met = Set(state.tasks.keys.compactMap(\.host)).union(state.abandonedHosts.keys)
-      .union(state.pinnedSites.values.compactMap(\.name))
+      .union(state.pinnedSites.values.compactMap(\.name)).union(state.corrections.formerSites.values.compactMap(\.name))
     binding.hosts += state.binding.hosts.filter { host in
       met.contains(host.name) && binding.host(host.name) == nil
     }

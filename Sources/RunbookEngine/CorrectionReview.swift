@@ -47,6 +47,7 @@ package struct CorrectionReview: Sendable {
   /// The run's runbook with the edited code of the rollbacks that have failed in its rewind.
   private(set) var repair: Adoption?
   private var isDecided: Bool = true
+  private var outdatedGuards: [TaskID] = []
 
   private let wish: Wish
   private let person: String
@@ -76,24 +77,37 @@ package struct CorrectionReview: Sendable {
       ?? PlanDifference(from: state.plan, state.binding, to: state.plan, state.binding)
     var places = Set(changedFiles.flatMap(\.tasks).map(\.instance))
     if let keeping, !difference.isEmpty {
-      places.formUnion(Divergence(of: state, from: keeping.adoption, difference).places)
+      let divergence = Divergence(of: state, from: keeping.adoption, difference)
+      places.formUnion(divergence.places)
+      outdatedGuards = divergence.outdatedGuards
     }
     choose(between: keeping, andRewindingTo: places)
   }
 
   /// What `--seen` must say.
-  package func mark(of edit: String) -> String { rewind == nil ? edit : offer.rewindMark(editMark: edit) }
+  package func mark(of edit: String) -> String {
+    rewind == nil ? edit : offer.rewindMark(editMark: edit)
+  }
 
-  private mutating func choose(between keeping: AdoptionReview?, andRewindingTo places: Set<Instance>) {
+  private mutating func choose(
+    between keeping: AdoptionReview?, andRewindingTo places: Set<Instance>
+  ) {
     let underway = state.corrections.rewind
     let isAsked = wish.rewinds || wish.target != nil
     let all = Array(places) + target() + (underway?.places ?? [])
     let plan = all.isEmpty ? nil : possiblePlan(to: all, isAsked: isAsked || underway != nil)
-    let rewound = plan.map { offerRewind($0, keeping) }
-    let isNamed = keeping?.used.isEmpty == false || !uploadsNamed.isEmpty
+    // A resume does the same, without the words.
+    let isNeedless =
+      plan.map { $0.isHarmless && $0.dropsNoResult } == true && keeping?.isSettled == true
+    let rewound =
+      isNeedless && !isAsked && underway == nil ? nil : plan.map { offerRewind($0, keeping) }
+    let isNamed =
+      keeping?.used.isEmpty == false
+      || !fitting(wish.rerun + wish.accepted, offer.changedFiles.flatMap(\.tasks) + outdatedGuards)
+        .isEmpty
     offer.isAutomatic =
       !isAsked && !isNamed && underway == nil && plan?.isHarmless == true
-      && offer.rewinding != nil && !(plan?.dropsNoResult == true && keeping?.isSettled == true)
+      && offer.rewinding != nil
     guard let plan, let rewound, isAsked || underway != nil || offer.isAutomatic else {
       return keep(keeping, from: places)
     }
@@ -118,7 +132,9 @@ package struct CorrectionReview: Sendable {
     if named.isEmpty, let phase = state.index.nodes(endingIn: name.step).first {
       named = reached.map(\.instance).filter {
         state.index.paths(in: phase.id).contains($0.path) && $0.batch.starts(with: name.batch ?? [])
-      }.map { Instance(phase.name, batch: Array($0.batch.prefix(state.index.batchDepth(of: phase.id)))) }
+      }.map {
+        Instance(phase.name, batch: Array($0.batch.prefix(state.index.batchDepth(of: phase.id))))
+      }
       let others = state.index.nodes(endingIn: name.step).map(\.name)
       if others.count > 1, !others.contains(name.step) { refusal = .ambiguous(name, steps: others) }
     }
@@ -150,7 +166,8 @@ package struct CorrectionReview: Sendable {
     let earlier = state.corrections.stretch(in: state.index)
     let open = plan.irreversible.filter { earlier?.contains($0.instance) != true }
     // An `--accept` that was meant for keeping the whole run must not turn up in the command that rewinds it.
-    let (rerun, accepted) = isAsked ? (fitting(wish.rerun, open), fitting(wish.accepted, open)) : ([], [])
+    let (rerun, accepted) =
+      isAsked ? (fitting(wish.rerun, open), fitting(wish.accepted, open)) : ([], [])
     let kept =
       open.filter { id in
         let (again, stays) = (fitting(rerun, [id]), fitting(accepted, [id]))
@@ -166,20 +183,26 @@ package struct CorrectionReview: Sendable {
       (keeping == nil ? [] : ["--rewind"]) + (wish.target.map { ["--rewind-to", "\($0)"] } ?? [])
     if review?.isSettled != false {
       offer.rewinding = CorrectionOffer.Rewinding(
-        plan: plan, kept: kept, rerun: rerun.map(\.description) + undecided.map(\.step).withoutRepeats,
+        plan: plan, kept: kept,
+        rerun: rerun.map(\.description) + undecided.map(\.step).withoutRepeats,
         accepted: accepted.map(\.description))
     }
     return (rewind, review, Set(rerun + accepted), undecided.isEmpty)
   }
 
-  /// A rollback that has failed in a rewind can be corrected, like any other.
+  /// A rollback that has failed in a rewind can be corrected, like any other. An edit from before the rewind does not
+  /// count: that rollback belongs to the new action.
   private func repair(from edit: Adoption) -> Adoption? {
     guard state.corrections.rewind != nil else { return nil }
-    let (index, failed) = (PlanIndex(edit.plan), Set(state.tasks(where: \.isUndoneBadly).map(\.id.step)))
+    let (index, failed) = (
+      PlanIndex(edit.plan), Set(state.tasks(where: \.isUndoneBadly).map(\.id.step))
+    )
+    let shown = PlanIndex(state.corrections.pendingAdoption?.plan ?? state.plan)
     var plan = state.plan
     plan.updateSteps { step in
       guard failed.contains(step.path), case .code = step.rollback,
-        let edited = index.step(edit.renamed[step.path] ?? step.path), case .code = edited.rollback
+        let edited = index.step(edit.renamed[step.path] ?? step.path), edited.rollbackText != nil,
+        edited.rollbackText != (shown.step(edited.path) ?? step).rollbackText
       else { return }
       step.rollback = edited.rollback
     }
@@ -199,7 +222,7 @@ package struct CorrectionReview: Sendable {
     if state.rollbacks[Instance("")] == nil {
       outdated = Stretch(from: places.subtracting(pending), in: state.index).starts
     }
-    let needed = (uploadsToName + bypassedGuards(review, places)).withoutRepeats
+    let needed = (uploadsToName + outdatedGuards + bypassedGuards(review, places)).withoutRepeats
     used = review.used.union(fitting(wish.accepted, needed))
     let open = needed.filter { id in
       fitting((state.tasks.contains(id) ? wish.rerun : []) + wish.accepted, [id]).isEmpty
@@ -207,24 +230,29 @@ package struct CorrectionReview: Sendable {
     isDecided = open.isEmpty
     unnamed =
       review.undecided
-      + open.map(\.step).withoutRepeats.filter { step in !review.undecided.contains { $0.step == step } }
+      + open.map(\.step).withoutRepeats.filter { step in
+        !review.undecided.contains { $0.step == step }
+      }
       .map { step in .init(step: step, tasks: open.filter { $0.step == step }, isGone: true) }
-    let missing = unnamed.map(\.step)
-    let accepted = (wish.accepted.map(\.description) + missing).withoutRepeats
-    let complete =
-      missing.isEmpty
-      ? review
-      : AdoptionReview(state, review.adoption, rerun: wish.rerun, accepted: accepted.map { TaskName($0) })
-    guard complete.isSettled else { return }
-    offer.keeping = CorrectionOffer.Keeping(rerun: wish.rerun.map(\.description), accepted: accepted)
+    let (again, stays) = (wish.rerun.map(\.description), wish.accepted.map(\.description))
+    let (gone, others) = (
+      unnamed.filter(\.isGone).map(\.step), unnamed.filter { !$0.isGone }.map(\.step)
+    )
+    // A step that has gained an output can't be accepted.
+    let ways = [(again, stays + others + gone), (again + others, stays + gone)]
+    let complete = ways.first { rerun, accepted in
+      unnamed.isEmpty
+        ? review.isSettled
+        : AdoptionReview(
+          state, review.adoption, rerun: rerun.map { TaskName($0) },
+          accepted: accepted.map { TaskName($0) }
+        ).isSettled
+    }
+    offer.keeping = complete.map { .init(rerun: $0.withoutRepeats, accepted: $1.withoutRepeats) }
   }
 
   private var uploadsToName: [TaskID] {
     offer.changedFiles.flatMap(\.tasks).filter { !state.corrections.outdatedTasks.contains($0) }
-  }
-
-  private var uploadsNamed: [TaskName] {
-    fitting(wish.rerun + wish.accepted, offer.changedFiles.flatMap(\.tasks))
   }
 
   /// The skipped places with a guard that a fresh run might pass through, and this one would not. `DueQuestions` looks
@@ -238,8 +266,10 @@ package struct CorrectionReview: Sendable {
     }
     if guarded.isEmpty || state.rollbacks[Instance("")] != nil { return [] }
     let edited = state.assuming([.adopted(review.adoption)])
-    return guarded.filter { edited.leftOutScopes.contains($0) || edited.steps[$0]?.isLeftOut == true }
-      .map { TaskID($0.path, batch: $0.batch) }.sorted { $0.description < $1.description }
+    return guarded.filter {
+      edited.leftOutScopes.contains($0) || edited.steps[$0]?.isLeftOut == true
+    }
+    .map { TaskID($0.path, batch: $0.batch) }.sorted { $0.description < $1.description }
   }
 
   private func fitting(_ names: [TaskName], _ ids: [TaskID]) -> [TaskName] {
@@ -252,7 +282,8 @@ package struct CorrectionReview: Sendable {
 extension AdoptionReview {
   fileprivate init(_ state: RunState, _ edit: Adoption, rerun: [TaskName], accepted: [TaskName]) {
     self.init(
-      state, plan: edit.plan, binding: edit.binding, sources: edit.sources, inventory: edit.inventory,
+      state, plan: edit.plan, binding: edit.binding, sources: edit.sources,
+      inventory: edit.inventory,
       rerun: rerun, accepted: accepted, by: edit.by)
     note(edit.provenance)
   }

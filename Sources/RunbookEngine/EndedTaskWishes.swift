@@ -9,19 +9,24 @@ struct EndedTaskWishes {
   /// Failed tasks that an operator has finished by hand. Only their checks run.
   private(set) var accepted: [TaskID] = []
 
-  init(rerun again: [TaskName], accepted done: [TaskName], in state: RunState) throws(ResumeProblem) {
+  init(rerun again: [TaskName], accepted done: [TaskName], in state: RunState) throws(ResumeProblem)
+  {
     if again.isEmpty, done.isEmpty { return }
     let ended = state.tasks {
       $0.outcome != nil && !state.isUndone($0.id) && state.index.step($0.id.step) != nil
         && !Participation(of: $0.id, in: state).isGone
     }.map(\.id)
     for name in again {
-      rerun += try Self.tasks(name, among: ended, state).filter { state.tasks[$0]?.hasSucceeded == true }
+      rerun += try Self.tasks(name, among: ended, state).filter {
+        state.tasks[$0]?.hasSucceeded == true
+      }
     }
     for name in done { accepted += try Self.tasks(name, among: ByHand.tasks(in: state), state) }
     let dependents = OutputReaders(of: rerun, in: state)
     readers = dependents.tasks
-    if let place = dependents.skips.filter({ !state.index.guards(in: $0).isEmpty }).map(\.path).min() {
+    if let place = dependents.skips.filter({ !state.index.guards(in: $0).isEmpty }).map(\.path)
+      .min()
+    {
       throw .bypassesGuard(place, rerun: rerun[0].step)
     }
   }

@@ -13,6 +13,11 @@ enum EventSamples {
   static func name(_ event: Event) -> String {
     switch event {
     case .runStarted: "runStarted"
+    case .rewindStarted: "rewindStarted"
+    case .rewindEnded: "rewindEnded"
+    case .resultsKept: "resultsKept"
+    case .taskReinstated: "taskReinstated"
+    case .checksRetried: "checksRetried"
     case .ownerTook: "ownerTook"
     case .ownerLeft: "ownerLeft"
     case .runEnded: "runEnded"
@@ -85,7 +90,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 69
+  static let caseCount = 74
 
   private static let runs: [Event] =
     [

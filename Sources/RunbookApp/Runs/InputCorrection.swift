@@ -78,7 +78,8 @@ package struct InputCorrection: Sendable {
     arguments = command(
       "--adopt", mark: review.mark(of: mark), rerun: rerun, accepted: accepted)
     rewindArguments = (open.offer.isAutomatic ? nil : open.offer.rewinding).map {
-      command("--rewind", mark: open.offer.rewindMark(editMark: mark), rerun: $0.rerun, accepted: [])
+      command(
+        "--rewind", mark: open.offer.rewindMark(editMark: mark), rerun: $0.rerun, accepted: [])
     }
   }
 }

@@ -28,11 +28,18 @@ package struct RunCorrection: Sendable {
   }
 
   /// What differs, and what a rewind would do about it.
-  package func lines(_ review: CorrectionReview, _ commands: Commands) -> [Line] {
-    let effects = CorrectionText(review.offer, commands: commands).lines
+  ///
+  /// - Parameter isConfirmed: the operator has agreed in advance, so a way that is not taken is of no interest.
+  package func lines(_ review: CorrectionReview, _ commands: Commands, isConfirmed: Bool = false)
+    -> [Line]
+  {
+    let offer = CorrectionText(review.offer, commands: commands)
+    let effects =
+      isConfirmed && review.isSettled && review.rewind == nil ? offer.changedFiles : offer.lines
     guard let edited, !review.difference.isEmpty || effects.isEmpty else { return effects }
     let text = DifferenceText(
-      review.difference, of: review.offer.state, to: edited.plan, edited.binding, commands: commands)
+      review.difference, of: review.offer.state, to: edited.plan, edited.binding, commands: commands
+    )
     guard review.rewind == nil, let adoption = review.adoption else { return text.lines + effects }
     return text.lines + text.repeated(adoption.repeated) + text.kept(adoption.keptValues) + effects
   }

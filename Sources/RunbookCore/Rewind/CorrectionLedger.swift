@@ -8,6 +8,10 @@ package struct CorrectionLedger: Codable, Sendable {
   package private(set) var remainders: [Remainder] = []
   /// How many attempts a task had before it was forgotten. The hosts tell a first attempt by its number.
   private(set) var earlierAttempts: [TaskID: Int] = [:]
+  /// Where the attempts of forgotten tasks ran. Their hosts keep the claims, whatever becomes of the step.
+  package private(set) var formerSites: [AttemptKey: Target] = [:]
+  /// The changes whose action and rollback were both edited afterwards. The one may not undo the other.
+  private(set) var rewritten: Set<TaskID> = []
   /// Results and skips from before a correction, which the run has kept.
   package private(set) var outdatedTasks: Set<TaskID> = []
   package private(set) var outdatedSkips: Set<Instance> = []
@@ -38,7 +42,27 @@ package struct CorrectionLedger: Codable, Sendable {
     outdatedSkips.formUnion(skips)
   }
 
+  /// Called before the state takes the adoption.
+  func notingRewritten(by adoption: Adoption, in state: RunState) -> CorrectionLedger {
+    let (next, final) = (PlanIndex(adoption.plan), PlanIndex((pendingAdoption ?? adoption).plan))
+    func shell(_ step: Step, _ plan: Plan) -> String { plan.environments[step.environment].shell }
+    let steps = state.index.steps.filter { old in
+      let path = adoption.renamed[old.path] ?? old.path
+      guard old.rollbackText != nil, let new = next.step(path) else { return false }
+      return shell(old, state.plan) != shell(new, adoption.plan)
+        && outdatedTasks.contains { $0.step == old.path }
+        || old.rollbackText != new.rollbackText
+          && old.action?.source != final.step(path)?.action?.source
+    }.map(\.path)
+    var ledger = self
+    ledger.rewritten.formUnion(
+      state.tasks { steps.contains($0.id.step) && $0.isTouched && !$0.isUndoneWell }.map(\.id))
+    return ledger
+  }
+
   mutating func forget(_ past: Forgetting) {
+    formerSites.merge(past.sites) { $1 }
+    rewritten.subtract(past.attempts.keys)
     outdatedTasks = outdatedTasks.subtracting(past.attempts.keys).union(past.kept)
     outdatedSkips.subtract(past.places)
     earlierAttempts.merge(past.attempts.filter { $0.value > 0 }, uniquingKeysWith: +)
@@ -48,6 +72,7 @@ package struct CorrectionLedger: Codable, Sendable {
 
   mutating func rename(_ new: StepRenaming) {
     outdatedTasks = Set(outdatedTasks.map { new($0) })
+    rewritten = Set(rewritten.map { new($0) })
     outdatedSkips = Set(outdatedSkips.map { Instance(new($0.path), batch: $0.batch) })
     earlierAttempts = Dictionary(earlierAttempts.map { (new($0), $1) }, uniquingKeysWith: +)
   }
@@ -66,5 +91,13 @@ extension CorrectionLedger {
       return step.changesHost && (task.isTouched || state.mayBeActing(task))
         || task.hasSucceeded && step.rollbackBlock == nil
     }.map(\.id)
+  }
+}
+
+extension Step {
+  /// The code of its own rollback and of that rollback's checks, wherever they are written.
+  package var rollbackText: [String]? {
+    guard case .code(let code, let checks) = rollback else { return nil }
+    return [code.text] + checks.map(\.text)
   }
 }

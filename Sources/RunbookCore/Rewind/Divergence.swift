@@ -6,6 +6,9 @@ package struct Divergence {
   /// By their present names.
   package private(set) var places: Set<Instance> = []
 
+  /// The finished guards that read a column which the inventory has changed. No other difference shows them.
+  package private(set) var outdatedGuards: [TaskID] = []
+
   private let before: RunState
   private let after: RunState
   private let renaming: StepRenaming
@@ -20,6 +23,19 @@ package struct Divergence {
       places.formUnion(differing(instances, of: node))
     }
     places.formUnion(outOfOrder(among: reached))
+    places.formUnion(state.rollbacks.keys.filter { !$0.path.isEmpty && hasOtherSteps($0.path) })
+    outdatedGuards = state.index.steps.filter { $0.isGuard || !$0.requires.isEmpty }.flatMap {
+      step in
+      let hosts = hostsWithOtherColumns(for: step)
+      return hosts.isEmpty
+        ? []
+        : state.tasks { task in
+          task.id.step == step.path && task.hasSucceeded && !state.isUndone(task.id)
+            && hosts.contains {
+              $0 == task.id.host && readsOtherColumn(step, on: $0, at: task.id.instance)
+            }
+        }.map(\.id)
+    }
   }
 
   private init(_ state: RunState, _ adoption: Adoption, edited: Set<StepPath>) {
@@ -64,11 +80,13 @@ package struct Divergence {
         before.selects($0, for: place) != after.selects($0, for: now)
       }
       guard before.steps[place]?.isLeftOut == true else {
-        return isGone || isEdited || isReselected || isRerouted && after.selects(nil, for: now) != true
+        return isGone || isEdited || isReselected
+          || isRerouted && after.selects(nil, for: now) != true
           || hosts.contains { readsOtherColumn(step, on: $0, at: place) }
       }
       guard after.index.step(path) != nil, !isRuledOut(now) else { return false }
-      return isGone || isRerouted || isReselected || hostsText(step.path, before) != hostsText(path, after)
+      return isGone || isRerouted || isReselected
+        || hostsText(step.path, before) != hostsText(path, after)
     }
   }
 
@@ -108,11 +126,15 @@ package struct Divergence {
 
   private func hostsWithOtherColumns(for step: Step) -> [String] {
     guard let group = step.group, before.binding.hosts != after.binding.hosts else { return [] }
-    return before.pool(of: group).filter { before.hostVariables(of: $0) != after.hostVariables(of: $0) }
+    return before.pool(of: group).filter {
+      before.hostVariables(of: $0) != after.hostVariables(of: $0)
+    }
   }
 
   private func readsOtherColumn(_ step: Step, on host: String, at place: Instance) -> Bool {
-    guard before.tasks.contains(TaskID(step.path, host: host, batch: place.batch)) else { return false }
+    guard before.tasks.contains(TaskID(step.path, host: host, batch: place.batch)) else {
+      return false
+    }
     let reads = StepReads(step, before.plan.environments[step.environment])
     let (old, new) = (before.hostVariables(of: host), after.hostVariables(of: host))
     return Set(old.keys).union(new.keys).contains {
@@ -131,6 +153,17 @@ package struct Divergence {
       guard old.count == new.count, let level = old.firstIndex(of: node) else { return nil }
       return after.index[new[level]].name
     }.first
+  }
+
+  /// Whether any step of a block differs, also one that the run has not reached. The block may succeed now.
+  private func hasOtherSteps(_ block: String) -> Bool {
+    func steps(_ index: PlanIndex) -> [StepPath] {
+      index.node(named: block).map {
+        ([block] + index.paths(in: $0)).filter { index.step($0) != nil }
+      } ?? []
+    }
+    return steps(before.index) != steps(after.index)
+      || !edited.isDisjoint(with: steps(before.index))
   }
 
   private func mayRunNow(phase: PlanIndex.Node, at place: Instance) -> Bool {
@@ -161,7 +194,9 @@ package struct Divergence {
     case .items(let items):
       let meanings = state.plan.environments[loop.environment].meanings
       return [items.text]
-        + items.list.names.map { meanings[$0]?.value(given: state.binding.inputs)?.environmentText ?? "" }
+        + items.list.names.map {
+          meanings[$0]?.value(given: state.binding.inputs)?.environmentText ?? ""
+        }
     }
   }
 
@@ -176,8 +211,10 @@ package struct Divergence {
     if inserted.isEmpty, moved.isEmpty { return [] }
     let later = Stretch(from: inserted, in: after.index)
     return reached.filter { place in
-      let name = before.index.step(place.path) == nil ? counterpart(of: place.path) : renaming(place.path)
-      return name.map { moved.contains($0) || later.contains(Instance($0, batch: place.batch)) } ?? false
+      let name =
+        before.index.step(place.path) == nil ? counterpart(of: place.path) : renaming(place.path)
+      return name.map { moved.contains($0) || later.contains(Instance($0, batch: place.batch)) }
+        ?? false
     }
   }
 
@@ -186,7 +223,9 @@ package struct Divergence {
     let loops = after.index.node(of: path).map { after.index.loops[$0] } ?? []
     return loops.reduce([[Int]()]) { batches, loop in
       batches.flatMap { batch in
-        (0..<(after.iterations[Instance(loop.name, batch: batch)]?.count ?? 1)).map { batch + [$0 + 1] }
+        (0..<(after.iterations[Instance(loop.name, batch: batch)]?.count ?? 1)).map {
+          batch + [$0 + 1]
+        }
       }
     }.map { Instance(path, batch: $0) }
   }

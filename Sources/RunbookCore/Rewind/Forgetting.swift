@@ -3,6 +3,7 @@
 struct Forgetting {
   /// The tasks to drop, each with the number of its attempts.
   private(set) var attempts: [TaskID: Int] = [:]
+  private(set) var sites: [AttemptKey: Target] = [:]
   private(set) var kept: Set<TaskID> = []
   /// The steps and blocks whose conditions, hosts, iterations and rollbacks are decided again.
   private(set) var places: Set<Instance> = []
@@ -16,6 +17,7 @@ struct Forgetting {
     kept = Set(rewind.kept.filter { state.tasks[$0]?.hasSucceeded == true })
     for task in stretch.tasks(in: state) where !kept.contains(task.id) {
       attempts[task.id] = task.attempts.count
+      for key in task.attempts { sites[key] = state.site(of: task.id) }
       remainders += Self.causes(leftBy: task, in: state).map { Remainder(task: task.id, cause: $0) }
       slots.formUnion(Self.slots(of: task.id, in: state))
     }
@@ -39,6 +41,8 @@ struct Forgetting {
         "\(person) skipped its rollback"
       } else if ChangeRecord.isOrphaned(task, in: state) {
         ChangeRecord.reasonForOrphans
+      } else if state.corrections.rewritten.contains(task.id) {
+        "it was undone with the rollback of a later version"
       } else if task.isTouched, !state.hasOnlyLooked(task) {
         state.index.step(task.id.step)?.reasonForNoRollback ?? state.reasonThatBlockLeaves(task.id)
       } else {

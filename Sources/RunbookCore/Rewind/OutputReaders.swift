@@ -23,7 +23,8 @@ package struct OutputReaders {
     var readers: Set<StepPath> = []
     for step in index.steps where !step.changesHost && !step.canBeUndone && step.askedValue == nil {
       let tested = Set((step.requires + step.unless + step.checks).flatMap(\.names))
-      guard reads(state.outputs(usedBy: step).union(state.outputs(named: tested, in: step.environment)))
+      guard
+        reads(state.outputs(usedBy: step).union(state.outputs(named: tested, in: step.environment)))
       else { continue }
       readers.insert(step.path)
       writers.insert(step.path)

@@ -23,7 +23,8 @@ package struct RewindPlan: Sendable {
       index.step(task.id.step)?.changesHost == true && (task.isTouched || state.mayBeActing(task))
     }
     self.stretch = stretch
-    undone = state.undoOrder(index.root, Instance(""), isForecast: true, where: inside.contains)
+    undone =
+      state.undoOrder(index.root, Instance(""), isForecast: true, where: inside.contains)
       .joined().filter { state.tasks[$0]?.isUndoneWell != true }.withoutRepeats
     repeated = tasks.filter { task in
       (task.isTouched || task.hasSucceeded) && index.step(task.id.step)?.rollbackBlock == nil
@@ -32,7 +33,8 @@ package struct RewindPlan: Sendable {
       index.step(task.id.step)?.reasonForNoRollback != nil && !state.hasOnlyLooked(task)
         && (!task.hasFailed || state.lastAction(of: task.id)?.end?.status == 0)
     }.map(\.id)
-    barrier = state.barrier().last { point in !stretch.starts.allSatisfy { index.follows($0, point) }
+    barrier = state.barrier().last { point in
+      !stretch.starts.allSatisfy { index.follows($0, point) }
     }
     isHarmless = undone.isEmpty && changes.isEmpty
     dropsNoResult =

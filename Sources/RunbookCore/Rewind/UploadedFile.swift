@@ -19,7 +19,9 @@ package struct UploadedFile: Hashable, Sendable {
       uploads[state.fileSlot(of: task.id, path: name), default: []].append(task.id)
     }
     return uploads.compactMap { slot, tasks in
-      state.pinnedContent(of: slot).map { UploadedFile(path: slot.path, checksum: $0.sha256, tasks: tasks) }
+      state.pinnedContent(of: slot).map {
+        UploadedFile(path: slot.path, checksum: $0.sha256, tasks: tasks)
+      }
     }.sorted { ($0.path, $0.tasks[0].description) < ($1.path, $1.tasks[0].description) }
   }
 }

@@ -4,7 +4,8 @@ package enum ByHand {
   package static func tasks(in state: RunState) -> [TaskID] {
     let reinstated = state.reinstated.filter { state.tasks[$0]?.hasFailed == true }
     return (state.reopenable + reinstated.sorted { $0.description < $1.description }).filter { id in
-      guard let step = state.index.step(id.step), step.changesHost, state.tasks[id]?.isTouched == true,
+      guard let step = state.index.step(id.step), step.changesHost,
+        state.tasks[id]?.isTouched == true,
         !state.awaitsOperator(id), !Participation(of: id, in: state).isGone
       else { return false }
       return hasActed(id, in: state) || step.outputs.allSatisfy { $0.source != nil }

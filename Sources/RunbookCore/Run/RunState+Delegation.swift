@@ -10,7 +10,7 @@ extension RunState {
   }
 
   package func site(ofAttempt key: AttemptKey) -> Target? {
-    attempts[key].map { site(of: $0.task) }
+    corrections.formerSites[key] ?? attempts[key].map { site(of: $0.task) }
   }
 
   /// The host that the plan gives a delegated step; nil for any other step.

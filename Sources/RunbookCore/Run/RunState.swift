@@ -241,6 +241,7 @@ package struct RunState: Sendable {
       parts.taskLedger.update(id) { $0.hasLapsed = true }
     case .adopted(let adoption):
       parts.proposalLedger.adopt(adoption, after: plan, binding)
+      parts.corrections = corrections.notingRewritten(by: adoption, in: self)
       adopt(adoption, at: time)
     }
     if !owner.refreshed.isEmpty, fact.event.outdatesFreshOutputs { parts.owner.forgetRefreshed() }

@@ -46,7 +46,9 @@ struct Reinstatement {
     let held = pass.state.reinstated.filter { undoing.covers($0, in: pass.state) }
     for group in Self.inOrder(held, pass.state.index).reversed()
     where !Self.surrounds(group[0].instance, anyOf: queue, pass.state) {
-      let begun = group.filter { pass.state.tasks[$0].map { $0.phase != .toCome && $0.undo == .none } == true }
+      let begun = group.filter {
+        pass.state.tasks[$0].map { $0.phase != .toCome && $0.undo == .none } == true
+      }
       let made = Self.make(begun, &pass)
       if made == .active { return made }
       let progress = Advancement(
@@ -78,15 +80,8 @@ struct Reinstatement {
   private static func surrounds(
     _ change: Instance, anyOf queue: ArraySlice<[UndoTurn]>, _ state: RunState
   ) -> Bool {
-    let index = state.index
-    guard let own = index.node(of: change.path),
-      let block = index.ids(around: change.path).first(where: {
-        index[$0].undoneAtEnd.contains(change.path)
-      })
-    else { return false }
-    return queue.joined().contains { turn in
-      turn.task.batch.starts(with: change.batch)
-        && index.node(of: turn.task.step).map { $0 > own && index.contains(block, $0) } == true
+    queue.joined().contains { turn in
+      state.index.isMade(turn.task.instance, inside: change)
         && state.tasks[turn.task]?.isUndoneWell != true
     }
   }
@@ -94,8 +89,10 @@ struct Reinstatement {
   /// The tasks of each step together, in the order of the runbook.
   private static func inOrder(_ ids: Set<TaskID>, _ index: PlanIndex) -> [[TaskID]] {
     func rank(_ id: TaskID) -> [Int] { [index.node(of: id.step) ?? 0] + id.batch }
-    return Dictionary(grouping: ids, by: \.instance).values.map { $0.sorted { $0.target < $1.target } }
-      .sorted { rank($0[0]).lexicographicallyPrecedes(rank($1[0])) }
+    return Dictionary(grouping: ids, by: \.instance).values.map {
+      $0.sorted { $0.target < $1.target }
+    }
+    .sorted { rank($0[0]).lexicographicallyPrecedes(rank($1[0])) }
   }
 }
 
@@ -103,25 +100,5 @@ extension Advancement {
   /// Of tasks that advance together.
   init(_ all: some Collection<Advancement>) {
     self = [.active, .failed, .idle].first(where: all.contains) ?? .ended
-  }
-}
-
-extension PlanIndex {
-  /// Gathers the turns of each batch with temporary changes, so that only one such batch is out of service at a time.
-  func keepingBatchesTogether(_ groups: [[UndoTurn]]) -> [[UndoTurn]] {
-    guard hasTemporaryChanges else { return groups }
-    var firstPositions: [Instance: Int] = [:]
-    var loop: Instance?
-    let keys = groups.enumerated().map { position, turns -> [Int] in
-      let batches = batches(around: turns[0].task.instance).filter { batch in
-        node(named: batch.path).map { paths(in: $0).contains { step($0)?.isUndoneAtEnd == true } } == true
-      }
-      // No turn passes a step outside its loop, which may rest on all batches.
-      let own = batches.first.map { Instance($0.path, batch: $0.batch.dropLast()) }
-      if own != loop { (loop, firstPositions) = (own, [:]) }
-      for batch in batches where firstPositions[batch] == nil { firstPositions[batch] = position }
-      return batches.compactMap { firstPositions[$0] } + [position]
-    }
-    return groups.indices.sorted { keys[$0].lexicographicallyPrecedes(keys[$1]) }.map { groups[$0] }
   }
 }

@@ -27,7 +27,7 @@ extension RunState {
       order.add(applies: applies, after: id)
       order.add(id, on: site(of: id), history(of: task))
     }
-    return index.keepingBatchesTogether(index.orderingRollbackBlocks(in: order.groups(in: index)))
+    return index.respectingTemporaryChanges(index.orderingRollbackBlocks(in: order.groups(in: index)))
   }
 
   private func history(of task: TaskState) -> UndoOrder.History {

@@ -16,7 +16,8 @@ extension Statement {
       return .scope(scope)
     case .parallel(var block):
       for position in block.branches.indices {
-        block.branches[position].statement = block.branches[position].statement.updatingSteps(change)
+        block.branches[position].statement = block.branches[position].statement.updatingSteps(
+          change)
       }
       return .parallel(block)
     case .rolling(var block):

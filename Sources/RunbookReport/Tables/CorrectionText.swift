@@ -28,17 +28,22 @@ package struct CorrectionText {
     }
     guard let rewinding = offer.rewinding else { return [] }
     let plan = rewinding.plan
-    let starts = plan.stretch.starts.map { $0.path + state.place([TaskID($0.path, batch: $0.batch)]) }
+    let starts = plan.stretch.starts.map {
+      $0.path + state.place([TaskID($0.path, batch: $0.batch)])
+    }
     let again = plan.repeated.filter { !rewinding.kept.contains($0) }
     if offer.isAutomatic {
       let repeats = again.isEmpty ? "" : ", and repeats " + Words.list(names(again), most: 8)
-      return [Line("Nothing needs undoing, so the run goes back to \(Words.list(starts))\(repeats).")]
+      return [
+        Line("Nothing needs undoing, so the run goes back to \(Words.list(starts))\(repeats).")
+      ]
     }
-    let stays = ReportPage.grouped(plan.irreversible.filter(again.contains), by: \.step).map { ids in
+    let stays = ReportPage.grouped(plan.irreversible.filter(again.contains), by: \.step).map {
+      ids in
       let reason = state.index.step(ids[0].step)?.reasonForNoRollback ?? ""
-      return "\(ids[0].step)\(state.place(ids)) (\(reason)), yet runs it again"
+      return "\(ids[0].step)\(state.place(ids)) (\(reason)); it runs again, unless you --accept it"
     }
-    return [Line("A rewind goes back to \(Words.list(starts)). It")]
+    return [Line("A rewind goes back to \(Words.list(starts)):")]
       + rows("can't undo", stays, .attention) + rows("undoes", names(plan.undone))
       + rows("repeats", names(again)) + rows("keeps", names(rewinding.kept))
   }
@@ -49,7 +54,9 @@ package struct CorrectionText {
   ///   - given: the other options of the command, to be repeated: ` --input version=v3`.
   ///   - mark: identifies the edit.
   package func choices(given: String, mark: String) -> [Line] {
-    func command(_ words: [String], _ rerun: [String], _ accepted: [String], _ mark: String) -> String {
+    func command(_ words: [String], _ rerun: [String], _ accepted: [String], _ mark: String)
+      -> String
+    {
       let all = words + rerun.flatMap { ["--rerun", $0] } + accepted.flatMap { ["--accept", $0] }
       let options = all.map { " " + Commands.quoted($0) }.joined()
       return commands.resume(state.runID, options + given + " --yes --seen " + mark)
@@ -78,7 +85,9 @@ package struct CorrectionText {
 
   private func rows(_ label: String, _ texts: [String], _ tone: Tone = .strong) -> [Line] {
     let most = 12
-    let shown = texts.count > most ? texts.prefix(most - 1) + ["and \(texts.count - most + 1) more steps"] : texts[...]
+    let shown =
+      texts.count > most
+      ? texts.prefix(most - 1) + ["and \(texts.count - most + 1) more steps"] : texts[...]
     return shown.enumerated().map { position, text in
       var line = Line("  " + (position == 0 ? label : ""))
       line.pad(to: 14)

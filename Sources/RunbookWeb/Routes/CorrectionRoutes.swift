@@ -54,7 +54,8 @@ import RunbookReport
       }
       let seen = correction.mark.map { CorrectionPage.seen($0, correction.run) }
       guard let chosen = rewinds ? correction.rewinding : correction, rewinds || chosen.isDecided,
-        seen != nil, visit.form["seen"] == seen else {
+        seen != nil, visit.form["seen"] == seen
+      else {
         let text = visit.words(
           "These are not the changes that you saw, or a choice is missing.",
           "Ce ne sont pas les changements que vous aviez vus, ou un choix manque.")

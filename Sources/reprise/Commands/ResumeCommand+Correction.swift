@@ -41,8 +41,11 @@ extension ResumeCommand {
   ) async throws(CommandError) -> ExitStatus? {
     let review = correction.review(state)
     if let refusal = review.refusal { throw .cannotRewind(refusal, state, manner.commands) }
-    manner.output.write(correction.lines(review, manner.commands).rendered(manner.style))
     let mark = correction.mark(of: review)
+    let isAsSeen = seen.map { $0 == review.mark(of: mark) } ?? true
+    let lines = correction.lines(
+      review, manner.commands, isConfirmed: isAsSeen && consent.confirmsAll)
+    manner.output.write(lines.rendered(manner.style))
     let choices = CorrectionText(review.offer, commands: manner.commands)
       .choices(given: otherOptions, mark: mark).rendered(manner.style)
     let problems = try await problems(of: review, manner)
@@ -54,7 +57,6 @@ extension ResumeCommand {
       manner.output.write(choices)
       return ExitStatus(error)
     }
-    let isAsSeen = seen.map { $0 == review.mark(of: mark) } ?? true
     if !isAsSeen { manner.output.write("These are not the changes that you saw.\n") }
     if review.isSettled, isAsSeen, review.isEmpty || consent.confirmsAll { return nil }
     let isChoice = review.rewind == nil && review.offer.rewinding != nil
@@ -83,13 +85,15 @@ extension ResumeCommand {
     if readsRunbook { return }
     let read = try? EditedRunbook.of(
       state, inputs: given.values(), inventory: given.inventory, runsAnsible: false)
-    let isEdited = read?.review(state.corrected, rerun: [], accepted: []).difference.isEmpty == false
+    let isEdited =
+      read?.review(state.corrected, rerun: [], accepted: []).difference.isEmpty == false
     let edited =
       (isEdited ? ["\(state.plan.origin.file) or its inventory"] : [])
       + changedFiles.map(\.path).withoutRepeats
     for file in edited {
       let line = Line(
-        "\(file) has changed; run \(state.runID) continues with the original. To see the changes:  ")
+        "\(file) has changed; run \(state.runID) continues with the original. To see the changes:  "
+      )
       Output.error.write(
         line.ending(with: manner.commands.resume(state.runID, " --adopt"))
           .rendered(common.errorStyle))

@@ -60,17 +60,17 @@ struct CorrectionPage {
     let keep: Markup? =
       correction.canKeep
       ? """
-        \(correction.changedSteps.map(choice))<div class="buttons further">\
-        <button name="do" value="resume"\(correction.canRewind ? "" : " class=\"primary\"" as Markup)>\
-        \(words("Resume with these changes", "Reprendre avec ces changements"))</button></div>
-        """ : nil
+      \(correction.changedSteps.map(choice))<div class="buttons further">\
+      <button name="do" value="resume"\(correction.canRewind ? "" : " class=\"primary\"" as Markup)>\
+      \(words("Resume with these changes", "Reprendre avec ces changements"))</button></div>
+      """ : nil
     // The choices are for a run that keeps what is finished, so a rewind needs none of them.
     let rewind: Markup? =
       correction.canRewind && view.reader.roles.contains(.force)
       ? """
-        <div class="buttons further"><button name="do" value="rewind" class="primary" formnovalidate>\
-        \(words("Rewind and resume", "Revenir en arrière et reprendre"))</button></div>
-        """ : nil
+      <div class="buttons further"><button name="do" value="rewind" class="primary" formnovalidate>\
+      \(words("Rewind and resume", "Revenir en arrière et reprendre"))</button></div>
+      """ : nil
     let otherwise: Markup? =
       rewind == nil || keep == nil
       ? nil : "<h3>\(words("Or keep what is finished", "Ou garder ce qui est terminé"))</h3>"

@@ -1,0 +1,116 @@
+"""An operator who types only the printed commands finishes a corrected run."""
+
+import json
+import re
+import shlex
+
+import pytest
+from test_earlier_releases import load, restore_supervisor_directory
+
+RELEASE = """
+input version = "v2"
+rolling db by 1 {
+  step drain on db { run `touch ~/drained` rollback at end `rm ~/drained` }
+  step stop on db {
+    run `test ! -e ~/busy; live; rm -f ~/up`
+    rollback `live; cp ~/current ~/up`
+  }
+  step switch on db { write "HOME/$host" { content "$version" } }
+  step link on db {
+    run `cp "HOME/$host" ~/current`
+    rollback `note relink; gate relink; echo v1 > ~/current`
+  }
+  step start on db { run `live; cp ~/current ~/up` rollback `live; rm -f ~/up` }
+}
+""".replace("live", "{ test -e ~/drained || note undrained; }")
+
+MIGRATION = """
+step copy on db { upload "change.sql" to "HOME/staged" }
+step go { confirm "Migrate?" }
+step migrate on db { run `cp "HOME/staged" ~/executed` no rollback "there is a backup" }
+"""
+
+
+def printed(screen, word):
+    """The arguments of the one printed command that has this word."""
+    commands = [shlex.split(text) for text in re.findall(r"reprise (resume .*)", screen)]
+    (command,) = [words for words in commands if word in words]
+    return command
+
+
+def report_of(desk):
+    return json.loads(desk.reprise("report", "work", "--format=json"))
+
+
+def running(hosts):
+    return [(host.home / "up").read_text().strip() for host in hosts]
+
+
+@pytest.fixture
+def hosts(desk):
+    """The first host runs v2, and the run has failed to stop the second."""
+    hosts = desk.add_hosts("a", "b")
+    desk.write_steps(RELEASE.replace("HOME", str(desk.directory)))
+    for host in hosts:
+        for name in ("current", "up"):
+            (host.home / name).write_text("v1")
+    (hosts[1].home / "busy").touch()
+    desk.run(status=1)
+    (hosts[1].home / "busy").unlink()
+    assert running(hosts) == ["v2", "v1"]
+    return hosts
+
+
+def test_a_rewind_survives_a_kill_and_never_restarts_a_host_in_service(desk, hosts):
+    screen = desk.reprise("resume", "--adopt", "--input=version=v3", "--yes", status=75)
+    assert running(hosts) == ["v2", "v1"]
+    desk.kill_when(lambda: "relink" in hosts[0].notes(), *printed(screen, "--rewind"))
+    hosts[0].open("relink")
+    desk.reprise("resume")
+    assert running(hosts) == ["v3", "v3"]
+
+    hosts[1].open("relink")
+    desk.reprise("rollback", "work", "--yes")
+    assert running(hosts) == ["v1", "v1"]
+    assert [host.notes() for host in hosts] == [["relink"] * 2, ["relink"]]
+    for host in hosts:
+        assert not (host.home / "drained").exists() and not (desk.directory / host.name).exists()
+
+
+def test_keeping_undoes_nothing_and_names_what_is_old(desk, hosts):
+    screen = desk.reprise("resume", "--adopt", "--input=version=v3", status=75)
+    desk.reprise(*printed(screen, "--adopt"))
+    assert running(hosts) == ["v2", "v3"]
+    assert report_of(desk)["fromBeforeCorrection"][:2] == ["stop@b#2", "switch@a#1"]
+
+
+@pytest.mark.parametrize("rewinds", [True, False])
+def test_a_corrected_upload_is_used_or_named(desk, rewinds):
+    (host,) = desk.add_hosts("a")
+    desk.write_steps(MIGRATION.replace("HOME", str(host.home)))
+    (desk.runbooks / "change.sql").write_text("old")
+    desk.run(status=75)
+    (desk.runbooks / "change.sql").write_text("new")
+    if rewinds:
+        screen = desk.reprise("resume", "--adopt", "--yes", status=75)
+        desk.reprise(*printed(screen, "--rewind"), status=75)
+    desk.reprise("resume", "--approve=go")
+    assert (host.home / "executed").read_text() == ("new" if rewinds else "old")
+    assert report_of(desk).get("fromBeforeCorrection") == (None if rewinds else ["copy@a"])
+
+
+@pytest.mark.parametrize(
+    "journal, words, output",
+    [
+        ("rerun", ["resume"], "switch v3\n"),
+        ("rerun", ["rollback", "--yes"], "-start\n-switch v2\n"),
+        ("rewind", ["resume"], "-switch v2\nswitch v3\nstart\n"),
+        ("rewind", ["rollback", "--yes"], "-switch v2\n"),
+    ],
+)
+def test_a_run_that_was_stored_in_mid_correction_goes_on(desk, journal, words, output):
+    load(desk, f"corrected/{journal}.sqlite")
+    restore_supervisor_directory(desk, "corrected")
+    before = desk.output(run="corrected")["output"]
+    desk.reprise(*words, "corrected", status=75 if words == ["resume"] else 0)
+    assert desk.output(run="corrected")["output"] == before + output

@@ -1,0 +1,105 @@
+import RunbookTestSupport
+import Testing
+
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
+@testable import RunbookReport
+
+@Suite("A change is undone inside the temporary changes that it was made in")
+struct ReinstatementTests {
+  private static let body = """
+    step drain on db { run `drain` rollback at end `-drain` }
+    step stop on db { run `stop` rollback at end `-stop` }
+    step switch on db { run `slow switch` rollback `-switch` }
+    """
+
+  private let world = ChangingWorld()
+
+  private func undoing(_ hosts: String...) -> [String] {
+    hosts.flatMap { host in ["drain", "stop", "-switch", "-stop", "-drain"].map { "\($0)@\(host)" }
+    }
+  }
+
+  private func finished(_ body: String, hosts: Int = 2) async throws -> Simulation {
+    let run = try world.simulate(body, hosts: hosts)
+    try #require(try await run.drive() == .ended(.succeeded))
+    return run
+  }
+
+  @Test(arguments: ["rolling db by 1", "rolling db by 1 in parallel up to 2"])
+  func oneBatchAtATime(loop: String) async throws {
+    let run = try await finished(
+      "\(loop) { \(Self.body) step tag on db { run `tag` rollback `-tag` } }")
+    let actions = try await world.actions { () async throws in
+      #expect(try await run.rollBack() == .ended(.rolledBack))
+    }
+    let others = actions.filter { !$0.hasPrefix("-tag") }
+    #expect(others == undoing("db2", "db1") || others == undoing("db1", "db2"), "\(actions)")
+  }
+
+  @Test func aDrainThatWasMadeAgainIsStillTakenBackLast() async throws {
+    let run = try world.simulate(
+      """
+      phase p {
+        step drain on db { run `drain` rollback at end `-drain` }
+        step stop on db { run `stop` rollback `-stop` }
+        step start on db { run `start` rollback `-start` }
+      }
+      step gate { check `open` }
+      """, hosts: 1)
+    world.fail("open@local")
+    _ = try await run.drive()
+    _ = try await run.resume(run.correction(nil, to: "start"))
+    let actions = try await world.actions { _ = try await run.rollBack() }
+    #expect(actions == ["drain@db1", "-start@db1", "-stop@db1", "-drain@db1"])
+  }
+
+  @Test func aPhaseToo() async throws {
+    let run = try await finished("phase p { \(Self.body) }", hosts: 1)
+    #expect(try await world.actions { _ = try await run.rollBack() } == undoing("db1"))
+  }
+
+  @Test func aBlockWithNothingToUndoIsLeftAlone() async throws {
+    let run = try await finished(
+      """
+      rolling db by 1 {
+        step drain on db { run `drain` rollback at end `-drain` }
+        step restart on db { run `restart` no rollback "harmless" }
+      }
+      """)
+    #expect(try await world.actions { _ = try await run.rollBack() } == [])
+  }
+
+  @Test(arguments: [true, false])
+  func aFailedDrainStopsTheRollbackUntilItWorksOrIsSkipped(skips: Bool) async throws {
+    let run = try await finished("phase p { \(Self.body) }", hosts: 1)
+    world.fail("drain@db1")
+    let first = try await world.actions { () async throws in
+      #expect(try await run.rollBack() == .ended(.rollbackFailed))
+    }
+    #expect(first == ["drain@db1"])
+    #expect(await run.situation.next.all.contains(.skipRollback(["drain"])))
+    var options = ResumeOptions()
+    if skips { options.skippedRollbacks = [TaskName("drain")] } else { world.fail() }
+    let rest = try await world.actions { () async throws in
+      #expect(try await run.drive(options) == .ended(.rolledBack))
+    }
+    #expect(rest == undoing("db1").filter { !skips || !$0.contains("drain") })
+  }
+
+  @Test func anAddedHostWorksUnderATemporaryChangeOnAnyHost() async throws {
+    let body = """
+      phase maintain {
+        step pause on any db { run `pause` rollback at end `-pause` }
+        step work on db { run `work` no rollback "a test" }
+      }
+      step go { confirm "Continue?" }
+      """
+    let run = try world.simulate(body, hosts: 2)
+    _ = try await run.drive()
+    let review = try await run.correction(body, hosts: 3, accept: ["pause", "work"])
+    let actions = try await world.actions { _ = try await run.resume(review) }
+    #expect(actions == ["pause@db1", "work@db3", "-pause@db1"])
+  }
+}
