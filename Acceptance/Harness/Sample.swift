@@ -1,7 +1,7 @@
 import Glibc
 
-/// Cases that are many, tried on real processes. `make soak` takes all of them; `make test` a few,
-/// other ones each time, since the simulation has been through all.
+/// Cases that are many, tried on real processes. `make soak` takes all of them; `make test-all` a
+/// few, other ones each time, since the simulation has been through all.
 package enum Sample {
   /// `REPRISE_SEED=N` takes the same ones again.
   package static let seed: UInt64 = {

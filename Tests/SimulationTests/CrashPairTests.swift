@@ -10,7 +10,7 @@ import Testing
 @testable import RunbookReport
 
 /// The engine is killed after one event, and its successor after another. `make soak` tries every pair,
-/// `make test` a sample.
+/// `make test-all` a sample.
 @Suite("A run that is killed twice ends like one that nobody interrupted")
 struct CrashPairTests {
   /// On the simulated hosts `slow` takes a while, `flaky` fails once, `bad` fails on db2 and `no` everywhere.

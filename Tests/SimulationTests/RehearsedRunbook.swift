@@ -26,7 +26,7 @@ struct RehearsedRunbook: CustomTestStringConvertible {
       .map { RehearsedRunbook(directory: directory, name: String($0.dropLast(".runbook".count))) }
   }
 
-  /// Interrupting these at every event takes too long for `make test`.
+  /// Interrupting these at every event takes too long for `make test-all`.
   static let long = found.filter { $0.directory == "runbooks/patroni" }
   static let all = found.filter { runbook in !long.contains { $0.directory == runbook.directory } }
 
