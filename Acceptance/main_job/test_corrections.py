@@ -26,6 +26,7 @@ rolling db by 1 {
 
 MIGRATION = """
 step copy on db { upload "change.sql" to "HOME/staged" }
+step tell { run `true` no rollback "a message" }
 step go { confirm "Migrate?" }
 step migrate on db { run `cp "HOME/staged" ~/executed` no rollback "there is a backup" }
 """
@@ -96,7 +97,30 @@ def test_a_corrected_upload_is_used_or_named(desk, rewinds):
         desk.reprise(*printed(screen, "--rewind"), status=75)
     desk.reprise("resume", "--approve=go")
     assert (host.home / "executed").read_text() == ("new" if rewinds else "old")
-    assert report_of(desk).get("fromBeforeCorrection") == (None if rewinds else ["copy@a"])
+    assert report_of(desk).get("fromBeforeCorrection") == (None if rewinds else ["copy@a", "tell"])
+
+
+def test_a_file_that_the_run_itself_replaces_is_no_correction(desk):
+    (host,) = desk.add_hosts("a")
+    sql = desk.runbooks / "change.sql"
+    desk.write_steps(MIGRATION.replace("HOME", str(host.home)).replace("true", f"echo next >{sql}"))
+    sql.write_text("old")
+    desk.run(status=75)
+    desk.reprise("resume", "--adopt", "--approve=go")
+    assert "fromBeforeCorrection" not in report_of(desk)
+
+
+def test_nothing_is_undone_for_a_runbook_that_lacks_a_secret(desk, hosts):
+    text = 'secret key from env "UNSET_KEY"' + RELEASE.replace("HOME", str(desk.directory))
+    desk.write_steps(text)
+    desk.reprise("resume", "--rewind", "--input=version=v3", "--yes", status=65)
+    assert running(hosts) == ["v2", "v1"]
+
+
+def test_a_failed_apply_cannot_be_accepted(desk):
+    desk.write_steps(f'step conf {{ write "{desk.directory}/c" {{ content "x" }} apply `false` }}')
+    desk.run(status=1)
+    desk.reprise("resume", "--accept=conf", status=64)
 
 
 @pytest.mark.parametrize(

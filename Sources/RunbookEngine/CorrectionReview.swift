@@ -44,7 +44,7 @@ package struct CorrectionReview: Sendable {
   package private(set) var unnamed: [AdoptionReview.Undecided] = []
   /// Where the results begin that are kept although they predate the correction.
   private(set) var outdated: [Instance] = []
-  /// The run's runbook with the edited code of the rollbacks that have failed in its rewind.
+  /// The run's runbook with the edited code of what has failed in its rewind.
   private(set) var repair: Adoption?
   private var isDecided: Bool = true
   private var outdatedGuards: [TaskID] = []
@@ -190,19 +190,25 @@ package struct CorrectionReview: Sendable {
     return (rewind, review, Set(rerun + accepted), undecided.isEmpty)
   }
 
-  /// A rollback that has failed in a rewind can be corrected, like any other. An edit from before the rewind does not
-  /// count: that rollback belongs to the new action.
+  /// What has failed in a rewind can be corrected, like anything else. A rollback that was edited together with its
+  /// action does not count: it belongs to the new action.
   private func repair(from edit: Adoption) -> Adoption? {
     guard state.corrections.rewind != nil else { return nil }
-    let (index, failed) = (
-      PlanIndex(edit.plan), Set(state.tasks(where: \.isUndoneBadly).map(\.id.step))
-    )
+    let index = PlanIndex(edit.plan)
+    let notUndone = Set(state.tasks(where: \.isUndoneBadly).map(\.id.step))
+    let notMade = Set(state.reinstated.filter { state.tasks[$0]?.hasFailed == true }.map(\.step))
     let shown = PlanIndex(state.corrections.pendingAdoption?.plan ?? state.plan)
     var plan = state.plan
     plan.updateSteps { step in
-      guard failed.contains(step.path), case .code = step.rollback,
-        let edited = index.step(edit.renamed[step.path] ?? step.path), edited.rollbackText != nil,
-        edited.rollbackText != (shown.step(edited.path) ?? step).rollbackText
+      guard let edited = index.step(edit.renamed[step.path] ?? step.path) else { return }
+      if notMade.contains(step.path), !step.changesFiles, !edited.changesFiles, edited.changesHost {
+        (step.requires, step.checks) = (edited.requires, edited.checks)
+        (step.action, step.rollback) = (edited.action, edited.rollback)
+      }
+      guard notUndone.contains(step.path), case .code = step.rollback, edited.rollbackText != nil,
+        edited.rollbackText != step.rollbackText,
+        edited.action?.source == step.action?.source
+          || edited.rollbackText != (shown.step(edited.path) ?? step).rollbackText
       else { return }
       step.rollback = edited.rollback
     }

@@ -258,6 +258,18 @@ struct AdoptionTests {
     #expect(fleet.started["more@db1"] == 1 && fleet.started["more@db3"] == 1)
   }
 
+  @Test(arguments: [
+    "shell `f() { test -e \"$way\"; }` step a { check `f` }",
+    "secret key from command `pass show $way` step a { check `login $key` }",
+  ])
+  func anInputChangesTheStepsThatItReachesIndirectly(body: String) throws {
+    let (old, new) = try (
+      TestRunbook("input way = \"old\" " + body), TestRunbook("input way = \"new\" " + body)
+    )
+    let difference = PlanDifference(from: old.plan, old.binding, to: new.plan, new.binding)
+    #expect(difference.changed.map(\.step) == ["a"])
+  }
+
   @Test func anEditBelowTheFirstLineOfACheckIsADifference() throws {
     let text = "step look on db { check ```\n  cd /srv\n  test -e raedy\n```\n}"
     let (old, new) = try (TestRunbook(text), TestRunbook(text.replacing("raedy", with: "ready")))
@@ -269,7 +281,6 @@ struct AdoptionTests {
     ("notify", "notify \"http://old/\"\nstep a { check `a` }"),
     ("$chat", "secret chat from file \"old\"\nnotify \"$chat\"\nstep a { check `a` }"),
     ("$way", "input way = \"old\"\nphase p when way == \"x\" {\nstep a { check `a` }\n}"),
-    ("$way", "input way = \"old\"\nshell `f() { test -e \"$way\"; }`\nstep a { check `f` }"),
   ])
   func anEditThatNoStepShowsIsADifference(name: String, text: String) throws {
     let (old, new) = try (TestRunbook(text), TestRunbook(text.replacing("old", with: "new")))

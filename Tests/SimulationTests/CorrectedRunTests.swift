@@ -193,7 +193,8 @@ struct CorrectedRunTests {
     func text(_ amount: Int) -> String { "input amount = \(amount) \(body)" }
     let run = try world.simulate(text(5))
     try #require(try await run.drive() == .ended(.failed))
-    #expect(try await ending(run, .init(review: run.review(text(900)))) == .needsOverride)
+    let review = try await run.review(text(900), accept: ["size"])
+    #expect(try await ending(run, .init(review: review)) == .needsOverride)
     #expect(world.log == [])
   }
 
@@ -210,7 +211,8 @@ struct CorrectedRunTests {
       after: {
         if case .probeAnswered = $0 { true } else { false }
       })
-    #expect(try await ending(run, .init(review: run.review(text(900)))) == .needsOverride)
+    #expect(try await run.review(text(900)).problems == [.underway(TaskID("size"))])
+    #expect(try await run.resume(run.correction(text(900), hosts: 3, rewinds: true)) == .stopped(.waitingForPerson))
     #expect(payments(of: 900) == [])
   }
 

@@ -55,6 +55,22 @@ struct ReinstatementTests {
     #expect(actions == ["drain@db1", "-start@db1", "-stop@db1", "-drain@db1"])
   }
 
+  @Test func aDrainThatIsHalfTakenBackIsMadeAgain() async throws {
+    let (world, run) = try await Simulation.killed(
+      {
+        let world = ChangingWorld()
+        let body = """
+          step drain on db { run `drain` rollback at end `slow undrain` }
+          step start on db { run `start` rollback `-start` }
+          """
+        return (world, try world.simulate(body, hosts: 1))
+      },
+      after: { if case .attemptStarted(_, let one) = $0 { one.purpose == .rollback } else { false } })
+    #expect(try await run.resume(run.correction(nil, to: "start")) == .ended(.succeeded))
+    let actions = ["slow undrain", "drain", "-start", "start", "slow undrain"]
+    #expect(Array(world.log.dropFirst(2)) == actions.map { $0 + "@db1" })
+  }
+
   @Test func aPhaseToo() async throws {
     let run = try await finished("phase p { \(Self.body) }", hosts: 1)
     #expect(try await world.actions { _ = try await run.rollBack() } == undoing("db1"))

@@ -142,7 +142,8 @@ struct RewindTests {
     world.fail("permit@local")
     let review = try await run.correction(text(9000))
     #expect(review.offer.isAutomatic)
-    #expect(try await run.resume(review) != .ended(.succeeded))
+    let hasFallback = shape.contains("first of")
+    #expect(try await run.resume(review) == .ended(hasFallback ? .succeeded : .failed))
     #expect(world.probes.contains("permit@local") && !world.log.contains("backup@local"))
   }
 
@@ -177,8 +178,8 @@ struct RewindTests {
   func aStepWithoutRollbackNeedsADecision(reruns: Bool) async throws {
     func text(_ name: String) -> String {
       """
-      input name = "\(name)" shell `dump() { cat "$name"; }`
-      step backup { run `dump` no rollback "harmless" }
+      input name = "\(name)"
+      step backup { run `dump $name` no rollback "harmless" }
       step b { run `b` rollback `-b` } \(Self.gate)
       """
     }
@@ -215,6 +216,49 @@ struct RewindTests {
     let first = try await run.correction(text("b", "typo"), rewinds: true)
     #expect(try await run.resume(first) == .ended(.rollbackFailed))
     #expect(try await finish(run, run.correction(text("b", "undo"))) == ["undo@local", "b@local"])
+  }
+
+  @Test func aRollbackThatWasCorrectedWithTheInputIsUsedOnceTheOldOneFails() async throws {
+    func text(_ value: Int, _ rollback: String) -> String {
+      "input v = \(value) step a { run `a $v` rollback `\(rollback) $v` } \(Self.gate)"
+    }
+    let run = try await stopped(text(1, "typo"))
+    world.fail("typo 1@local")
+    let first = try await run.correction(text(2, "-a"), rewinds: true)
+    try #require(try await run.resume(first) == .ended(.rollbackFailed))
+    #expect(try await finish(run, run.correction(text(2, "-a"))) == ["-a 1@local", "a 2@local"])
+  }
+
+  @Test(arguments: ["skipped", "corrected"])
+  func aDrainThatFailsInARewindHasAWayOut(way: String) async throws {
+    func text(_ value: Int, _ drain: String) -> String {
+      """
+      input v = \(value)
+      phase p {
+        step drain { run `\(drain)` rollback at end `-drain` }
+        step a { run `a $v` rollback `-a $v` }
+      }
+      \(Self.gate)
+      """
+    }
+    let run = try await stopped(text(1, "drain"))
+    world.fail("drain@local")
+    let first = try await run.correction(text(2, "drain"), rewinds: true)
+    try #require(try await run.resume(first) == .ended(.rollbackFailed))
+    if way == "corrected" {
+      let actions = try await finish(run, run.correction(text(2, "other"), rewinds: true))
+      #expect(actions.prefix(2) == ["other@local", "-a 1@local"])
+      #expect(actions.suffix(2) == ["a 2@local", "-drain@local"])
+      return
+    }
+    world.fail()
+    var options = ResumeOptions()
+    options.skippedRollbacks = [TaskName("drain")]
+    let actions = try await world.actions { () async throws in
+      #expect(try await run.drive(options) == .stopped(.rewound))
+      #expect(try await run.resume() == .ended(.succeeded))
+    }
+    #expect(actions == ["-a 1@local", "drain@local", "a 2@local", "-drain@local"])
   }
 
   @Test func theRollbackOfTheNewActionIsNoSuchCorrection() async throws {

@@ -18,7 +18,14 @@ package struct RunCorrection: Sendable {
   package static func changedFiles(of state: RunState) async -> [UploadedFile] {
     let uploaded = UploadedFile.all(in: state)
     let checksums = await LocalFileReading().checksums(of: Set(uploaded.map(\.path)))
-    return uploaded.filter { ![$0.checksum, ""].contains(checksums[$0.path] ?? "") }
+    var changed: [UploadedFile] = []
+    for file in uploaded where ![file.checksum, ""].contains(checksums[file.path] ?? "") {
+      if let end = file.ownChangesEnd, await LocalFileReading().lastChange(of: file.path) <= end {
+        continue
+      }
+      changed.append(file)
+    }
+    return changed
   }
 
   package func review(_ state: RunState) -> CorrectionReview {
@@ -53,8 +60,9 @@ package struct RunCorrection: Sendable {
 }
 
 extension CommandError {
+  /// - Parameter given: the other options of the command, to be repeated.
   package static func cannotRewind(
-    _ refusal: CorrectionReview.Refusal, _ state: RunState, _ commands: Commands
+    _ refusal: CorrectionReview.Refusal, _ state: RunState, _ commands: Commands, given: String
   ) -> CommandError {
     let run = state.runID
     return switch refusal {
@@ -69,7 +77,7 @@ extension CommandError {
     case .pointOfNoReturn(let step):
       .usage(
         "run \(run) has crossed the point of no return at \(step), and can't rewind past it",
-        help: "keep what is finished: `\(commands.resume(run, " --adopt"))`")
+        help: "keep what is finished: `\(commands.resume(run, " --adopt" + given))`")
     case .isRollingBack:
       .usage(
         "run \(run) is being rolled back as a whole, so it can't rewind",

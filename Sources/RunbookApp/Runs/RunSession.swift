@@ -18,6 +18,8 @@ package struct RunSession {
   /// Whether this session only ends running actions and starts nothing.
   var isCancelling = false
   package var secrets: SecretVault?
+  /// The secrets that were typed. The session that goes on after a rewind starts with them.
+  package var prompted: [SecretID: [UInt8]] = [:]
 
   package var run: String { opening.state.runID }
 
@@ -225,7 +227,15 @@ package struct RunSession {
   package mutating func readSecrets() async throws(SecretProblem) {
     let declared = opening.state.plan.secrets
     let directory = opening.state.description?.directory ?? ""
-    let prompted = isCancelling ? [:] : try SecretPrompt.ask(declared)
+    // A rewind must not undo anything for a runbook that then can't start.
+    let next = isCancelling || isRollbackRequested ? nil : opening.state.corrections.pendingAdoption
+    for wanted in isCancelling ? [] : [declared, next?.plan.secrets ?? []] {
+      prompted.merge(try SecretPrompt.ask(wanted.filter { prompted[$0.id] == nil })) { $1 }
+    }
+    if let next {
+      let reader = SecretReading(next.plan, next.binding, prompted: prompted, directory: directory)
+      _ = try await SecretVault(next.plan.secrets, reader: reader).read(Set(next.plan.secrets.map(\.id)))
+    }
     var vault = SecretVault(
       declared,
       reader: SecretReading(

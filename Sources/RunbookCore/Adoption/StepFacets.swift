@@ -212,8 +212,20 @@ struct StepFacets {
     case .output(let output): return "output " + output.name
     case .item(let variable): return "item " + variable
     case .joined(let pieces): return pieces.map { text(of: $0) }.joined()
-    case .secret(let id): return plan.secrets.first { $0.id == id }?.source.text ?? "secret"
+    case .secret(let id): return plan.secrets.first { $0.id == id }.map(text(ofSecret:)) ?? "secret"
     }
+  }
+
+  /// With the values that its command reads, since they choose the secret.
+  private func text(ofSecret secret: SecretDeclaration) -> String {
+    guard case .command(let code) = secret.source, plan.environments.indices.contains(secret.environment)
+    else { return secret.source.text }
+    let table = plan.environments[secret.environment]
+    let reads = StepReads(code, table)
+    let values = table.meanings.filter { reads.reads($0.key, evenWithFallback: true) }.compactMap { name, meaning in
+      meaning.value(given: binding.inputs).map { ", \(name) = \($0.environmentText)" }
+    }
+    return secret.source.text + values.sorted().joined()
   }
 
   /// The function names: every word before `()`.

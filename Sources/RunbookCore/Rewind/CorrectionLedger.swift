@@ -12,9 +12,9 @@ package struct CorrectionLedger: Codable, Sendable {
   package private(set) var formerSites: [AttemptKey: Target] = [:]
   /// The changes whose action and rollback were both edited afterwards. The one may not undo the other.
   private(set) var rewritten: Set<TaskID> = []
-  /// Results and skips from before a correction, which the run has kept.
+  /// Results and decided conditions from before a correction, which the run has kept.
   package private(set) var outdatedTasks: Set<TaskID> = []
-  package private(set) var outdatedSkips: Set<Instance> = []
+  package private(set) var outdatedDecisions: Set<Instance> = []
 
   /// The undoing is over, and the run waits for the owner that adopts the edit.
   package var awaitsAdoption: Bool { rewind == nil && pendingAdoption != nil }
@@ -29,7 +29,7 @@ package struct CorrectionLedger: Codable, Sendable {
     case .rollbackTaskEnded(let id, .done), .rollbackTaskEnded(let id, .doneByCheck): update(id)
     case .scopeEntered(let place), .scopeLeftOut(let place), .stepLeftOut(let place),
       .stepStarted(let place, _):
-      if !outdatedSkips.isEmpty { outdatedSkips.remove(place) }
+      if !outdatedDecisions.isEmpty { outdatedDecisions.remove(place) }
     default: break
     }
   }
@@ -37,9 +37,9 @@ package struct CorrectionLedger: Codable, Sendable {
   /// Nothing of the task is from before a correction any more.
   mutating func update(_ id: TaskID) { if !outdatedTasks.isEmpty { outdatedTasks.remove(id) } }
 
-  mutating func keep(_ tasks: [TaskID], skips: Set<Instance>) {
+  mutating func keep(_ tasks: [TaskID], decisions: Set<Instance>) {
     outdatedTasks.formUnion(tasks)
-    outdatedSkips.formUnion(skips)
+    outdatedDecisions.formUnion(decisions)
   }
 
   /// Called before the state takes the adoption.
@@ -64,7 +64,7 @@ package struct CorrectionLedger: Codable, Sendable {
     formerSites.merge(past.sites) { $1 }
     rewritten.subtract(past.attempts.keys)
     outdatedTasks = outdatedTasks.subtracting(past.attempts.keys).union(past.kept)
-    outdatedSkips.subtract(past.places)
+    outdatedDecisions.subtract(past.places)
     earlierAttempts.merge(past.attempts.filter { $0.value > 0 }, uniquingKeysWith: +)
     remainders = (remainders + past.remainders).withoutRepeats
     rewind = nil
@@ -73,7 +73,7 @@ package struct CorrectionLedger: Codable, Sendable {
   mutating func rename(_ new: StepRenaming) {
     outdatedTasks = Set(outdatedTasks.map { new($0) })
     rewritten = Set(rewritten.map { new($0) })
-    outdatedSkips = Set(outdatedSkips.map { Instance(new($0.path), batch: $0.batch) })
+    outdatedDecisions = Set(outdatedDecisions.map { Instance(new($0.path), batch: $0.batch) })
     earlierAttempts = Dictionary(earlierAttempts.map { (new($0), $1) }, uniquingKeysWith: +)
   }
 }

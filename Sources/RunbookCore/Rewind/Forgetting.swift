@@ -11,6 +11,8 @@ struct Forgetting {
   private(set) var slots: Set<OutputSlot> = []
   /// The tasks that stay and that share a step with a dropped one, in the order in which they ended.
   private(set) var earlierWriters: [TaskID] = []
+  /// The temporary changes around the rewind that it could not make again, and that an operator has skipped.
+  private(set) var missedChanges: [TaskID] = []
 
   init(_ rewind: Rewind, in state: RunState) {
     let stretch = Stretch(from: rewind.places, in: state.index)
@@ -21,6 +23,10 @@ struct Forgetting {
       remainders += Self.causes(leftBy: task, in: state).map { Remainder(task: task.id, cause: $0) }
       slots.formUnion(Self.slots(of: task.id, in: state))
     }
+    missedChanges = state.tasks { task in
+      task.rollbackSkippedBy != nil && !task.hasSucceeded && !state.isUndone(task.id)
+        && stretch.starts.contains { state.index.isMade($0, inside: task.id.instance) }
+    }.map(\.id)
     let writers = Set(slots.map(\.step))
     earlierWriters = state.tasks { writers.contains($0.id.step) && attempts[$0.id] == nil }
       .sorted { $0.endOrder ?? .max < $1.endOrder ?? .max }.map(\.id)

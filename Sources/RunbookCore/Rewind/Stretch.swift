@@ -61,6 +61,9 @@ extension Stretch {
     }
   }
 
+  /// The phases that the run has entered because their condition held.
+  func entries(in state: RunState) -> Set<Instance> { state.enteredScopes.filter(contains) }
+
   /// The steps and phases that the run has skipped.
   func skips(in state: RunState) -> Set<Instance> {
     state.leftOutScopes.union(state.steps.filter(\.value.isLeftOut).keys).filter(contains)

@@ -1,10 +1,11 @@
 /// The failed tasks that an operator may finish by hand, and then `--accept`.
 package enum ByHand {
-  /// The action has run, so no requirement is passed over. An output that it was to print must exist.
+  /// The action has run, so no requirement is passed over. An output that it was to print must exist. A file action is
+  /// never among them: it is safe to repeat, and only it knows whether its `apply` is due.
   package static func tasks(in state: RunState) -> [TaskID] {
     let reinstated = state.reinstated.filter { state.tasks[$0]?.hasFailed == true }
     return (state.reopenable + reinstated.sorted { $0.description < $1.description }).filter { id in
-      guard let step = state.index.step(id.step), step.changesHost,
+      guard let step = state.index.step(id.step), step.changesHost, !step.changesFiles,
         state.tasks[id]?.isTouched == true,
         !state.awaitsOperator(id), !Participation(of: id, in: state).isGone
       else { return false }
@@ -15,5 +16,6 @@ package enum ByHand {
   /// Whether the task's last attempt got as far as a successful action.
   package static func hasActed(_ id: TaskID, in state: RunState) -> Bool {
     state.tasks[id].flatMap(state.lastForwardAttempt)?.end?.status == 0
+      && state.index.step(id.step)?.changesFiles == false
   }
 }

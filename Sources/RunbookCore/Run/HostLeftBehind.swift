@@ -43,6 +43,8 @@ package struct HostLeftBehind: Hashable, Sendable {
         changed.append(task.id)
       }
     }
+    // A rewind has forgotten these, but could not undo them there.
+    changed = (state.corrections.remainders.map(\.task).filter { $0.host == name } + changed).withoutRepeats
   }
 }
 

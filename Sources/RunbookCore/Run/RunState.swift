@@ -219,7 +219,7 @@ package struct RunState: Sendable {
     case .rewindEnded: if let rewind = corrections.rewind { forget(Forgetting(rewind, in: self)) }
     case .resultsKept(let places):
       let stretch = Stretch(from: places, in: index)
-      parts.corrections.keep(CorrectionLedger.results(in: stretch, of: self), skips: stretch.skips(in: self))
+      parts.corrections.keep(CorrectionLedger.results(in: stretch, of: self), decisions: stretch.skips(in: self).union(stretch.entries(in: self)))
     case .taskReinstated(let id): parts.taskLedger.reinstate(id)
     case .checksRetried(let id, _):
       let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
@@ -354,7 +354,7 @@ package struct RunState: Sendable {
     let steps = Set(dropped.map(\.step))
     parts.outputLedger.forget(past.slots, keeping: past.earlierWriters.flatMap { Forgetting.slots(of: $0, in: self) })
     parts.taskLedger.remove(dropped)
-    parts.taskLedger.endReinstatement()
+    parts.taskLedger.endReinstatement(missed: past.missedChanges)
     parts.scopeLedger.forget(past.places, files: files.keys.filter { steps.contains($0.step) && !isBound($0) })
     parts.hostLedger.unpin(steps.subtracting(tasks.keys.map(\.step)))
     parts.owner.forgetDrift(of: dropped)

@@ -94,6 +94,7 @@ enum AttemptStarter {
   private static func waitsForTemporaryChanges(_ id: TaskID, _ pass: inout SchedulingPass) -> Bool {
     if pass.state.reinstated.contains(id) { return false }
     let changes = pass.state.temporaryChanges(around: id)
+    if Reinstatement.finishTakingBack(changes, &pass) == .active { return true }
     for change in changes where pass.state.tasks[change]?.isUndoneWell ?? false {
       pass.reopen(change)
     }

@@ -16,6 +16,8 @@ struct Reinstatement {
     guard released == .ended else { return released }
     let needed = Set(waiting.flatMap { pass.state.temporaryChanges(around: $0, isUndoing: true) })
     for group in Self.inOrder(needed, pass.state.index) {
+      let closed = Self.finishTakingBack(group, &pass)
+      guard closed == .ended else { return closed }
       for id in group where isDue(id, pass.state) {
         guard pass.state.cancelledBy == nil else { return .idle }
         pass.record(.taskReinstated(id))
@@ -24,6 +26,12 @@ struct Reinstatement {
       guard progress == .ended else { return progress }
     }
     return .ended
+  }
+
+  /// A temporary change that is half taken back protects nothing. That has to end before it can be made again.
+  static func finishTakingBack(_ changes: [TaskID], _ pass: inout SchedulingPass) -> Advancement {
+    let underway = changes.filter { pass.state.tasks[$0]?.isBeingUndone == true }
+    return Advancement(underway.map { TaskRollback.advance($0, &pass) })
   }
 
   /// Whether the task's rollback is yet to start, and has something to do.
@@ -100,5 +108,15 @@ extension Advancement {
   /// Of tasks that advance together.
   init(_ all: some Collection<Advancement>) {
     self = [.active, .failed, .idle].first(where: all.contains) ?? .ended
+  }
+}
+
+extension RunState {
+  /// The temporary changes that would be made again in order to undo these tasks.
+  package func reinstatements(toUndo ids: [TaskID]) -> [TaskID] {
+    guard index.hasTemporaryChanges else { return [] }
+    return ids.flatMap { temporaryChanges(around: $0, isUndoing: true) }.withoutRepeats.filter {
+      tasks[$0].map { $0.isUndoneWell && $0.rollbackSkippedBy == nil } == true
+    }
   }
 }

@@ -294,6 +294,7 @@ final class AttemptTracker {
       // Don't start an action in a cancelled run, or only to roll it back. If an earlier owner's frame is
       // still on its way, the host refuses it because of its epoch.
       let isUndone = attempt.attempt.purpose == .forward && run.state.isUndone(attempt.task)
+        && !run.state.reinstated.contains(attempt.task)
       guard run.state.cancelledBy == nil, !isUndone else {
         let why = isUndone ? "undone before it started" : "cancelled before it started"
         return .take(.end(ExchangeEnd(verdict: .notStarted(why)), mayLackOutput: false))

@@ -221,7 +221,7 @@ package struct ReportWords: Sendable {
     case .overridden: self("overrode a safeguard", "outrepassé un garde-fou")
     case .hostAbandoned: self("left a host behind", "abandonné un hôte")
     case .rewound: self("rewound the run", "fait revenir l'exécution en arrière")
-    case .rechecked: self("repeated the checks of", "refait les vérifications de")
+    case .rechecked: self("took as done the action of", "tenu pour faite l'action de")
     case .rolledBack: self("requested a rollback", "demandé le retour arrière")
     }
   }

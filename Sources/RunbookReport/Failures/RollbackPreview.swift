@@ -38,6 +38,8 @@ package struct RollbackPreview: Hashable, Sendable {
 
   /// Entries that would be undone are in the order of the rollback.
   package private(set) var entries: [Entry] = []
+  /// The temporary changes that it would make again, and then take back.
+  private var reinstated: [String] = []
 
   package init(_ state: RunState) {
     let tasks = Dictionary(grouping: state.tasks.values, by: \.id.step)
@@ -97,6 +99,8 @@ package struct RollbackPreview: Hashable, Sendable {
       }
       add(.wouldUndo, pending, how, state)
     }
+    let again = state.reinstatements(toUndo: entries.filter { $0.verdict == .wouldUndo }.flatMap(\.tasks))
+    reinstated = ReportPage.grouped(again, by: \.step).map { $0[0].step + state.place($0) }
   }
 
   /// The entries that are not only about hosts that the run has left behind.
@@ -123,6 +127,7 @@ package struct RollbackPreview: Hashable, Sendable {
     let undone = section("It would undo, in this order:", .wouldUndo)
     return warning + section("In doubt, to be decided first:", .inDoubt)
       + (undone.isEmpty ? [Line("There is nothing to undo.")] : undone)
+      + (reinstated.isEmpty ? [] : [Line("To do so, it would repeat \(Words.list(reinstated, most: 8)), and take that back afterwards.")])
   }
 
   /// The entries with these verdicts under a heading; empty if there are none.

@@ -358,7 +358,7 @@ package struct PlainLog: Sendable {
     case .resultsKept: return nil
     case .taskReinstated(let id): line.append("  \(id.step)\(self.state.place([id])): made again for the rollback")
     case .checksRetried(let id, let by):
-      line.append("  \(id.step)\(self.state.place([id])): checked again without its action, by \(by)")
+      line.append("  \(id.step)\(self.state.place([id])): action taken as done by \(by); only its checks run")
     case .noReturnOverridden(let by, let file):
       line.append("point of no return overridden by \(by)" + (file.map { " (\($0))" } ?? ""))
     case .driftIgnored(let by): line.append("drift ignored by \(by)")

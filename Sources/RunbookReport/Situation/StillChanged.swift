@@ -32,7 +32,7 @@ package struct StillChanged: Sendable {
       return task?.hasFailed != true || state.index.step(id.step)?.apply == nil
     }
     dropped = DroppedTasks.all(in: state)
-    let skips = state.corrections.outdatedSkips.map { TaskID($0.path, batch: $0.batch) }
+    let skips = state.corrections.outdatedDecisions.map { TaskID($0.path, batch: $0.batch) }
     func rank(_ id: TaskID) -> (Int, String) { (state.index.node(named: id.step) ?? .max, id.description) }
     outdated = state.outcome == .succeeded ? (state.corrections.outdatedTasks + skips).sorted { rank($0) < rank($1) } : []
     skipped = state.skippedRollbacks

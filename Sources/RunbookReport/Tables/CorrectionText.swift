@@ -31,7 +31,8 @@ package struct CorrectionText {
     let starts = plan.stretch.starts.map {
       $0.path + state.place([TaskID($0.path, batch: $0.batch)])
     }
-    let again = plan.repeated.filter { !rewinding.kept.contains($0) }
+    let again = plan.repeated.filter { !rewinding.kept.contains($0) && !state.isLeftBehind($0) }
+    let undone = plan.undone.filter { !state.isLeftBehind($0) }
     if offer.isAutomatic {
       let repeats = again.isEmpty ? "" : ", and repeats " + Words.list(names(again), most: 8)
       return [
@@ -44,7 +45,8 @@ package struct CorrectionText {
       return "\(ids[0].step)\(state.place(ids)) (\(reason)); it runs again, unless you --accept it"
     }
     return [Line("A rewind goes back to \(Words.list(starts)):")]
-      + rows("can't undo", stays, .attention) + rows("undoes", names(plan.undone))
+      + rows("can't undo", stays, .attention)
+      + rows("first runs", names(state.reinstatements(toUndo: undone))) + rows("undoes", names(undone))
       + rows("repeats", names(again)) + rows("keeps", names(rewinding.kept))
   }
 

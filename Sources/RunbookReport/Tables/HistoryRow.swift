@@ -232,7 +232,7 @@ package struct HistoryRows {
     case .taskReinstated(let id):
       decide(id, time, .event, words("made again for the rollback", "refait pour le retour arrière"))
     case .checksRetried(let id, let by):
-      decide(id, time, .decision, words("checked again, without its action", "revérifié, sans son action"), by: by)
+      decide(id, time, .decision, words("action taken as done; only its checks run", "action tenue pour faite ; seules ses vérifications sont refaites"), by: by)
     case .noReturnOverridden(let by, let file):
       add(
         time, .decision,

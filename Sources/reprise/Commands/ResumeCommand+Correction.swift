@@ -14,6 +14,7 @@ extension ResumeCommand {
   var otherOptions: String {
     var words = skipRollback.flatMap { ["--skip-rollback", $0] }
     words += given.inputs.flatMap { ["--input", $0] }
+    words += answers.words.flatMap { ["--answer", $0] }
     words += override.given.flatMap { ["--override", $0] }
     if let inventory = given.inventory { words += ["--inventory", inventory] }
     return words.map { " " + Commands.quoted($0) }.joined() + Commands.limit(limit.given)
@@ -40,7 +41,9 @@ extension ResumeCommand {
     to correction: RunCorrection, _ state: RunState, _ manner: WatchedRun.Manner
   ) async throws(CommandError) -> ExitStatus? {
     let review = correction.review(state)
-    if let refusal = review.refusal { throw .cannotRewind(refusal, state, manner.commands) }
+    if let refusal = review.refusal {
+      throw .cannotRewind(refusal, state, manner.commands, given: otherOptions)
+    }
     let mark = correction.mark(of: review)
     let isAsSeen = seen.map { $0 == review.mark(of: mark) } ?? true
     let lines = correction.lines(

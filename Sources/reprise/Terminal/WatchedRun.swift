@@ -113,7 +113,7 @@ import Synchronization
     interruptions.stop()
     if end == .stopped(.rewound) {
       interruptions.restoreSignals()
-      return try await goOn(afterRewindOf: state, events: session.eventCount + newEvents, manner)
+      return try await goOn(afterRewindOf: state, events: session.eventCount + newEvents, prompted: session.prompted, manner)
     }
     if manner.isAttended, end == .stopped(.inDoubt) {
       interruptions.restoreSignals()
@@ -126,15 +126,18 @@ import Synchronization
   }
 
   /// The edited runbook may have other secrets, hosts and receivers, so it gets a session of its own.
-  private func goOn(afterRewindOf state: RunState, events: Int, _ manner: Manner) async throws -> ExitStatus {
+  private func goOn(
+    afterRewindOf state: RunState, events: Int, prompted: [SecretID: [UInt8]], _ manner: Manner
+  ) async throws -> ExitStatus {
     var options = manner.driveOptions
     options.expectedEvents = events
     let resumed = try await RunSession.resume(
       session.store, run: session.run, { _ in ResumeOptions(afterRewindOf: state) }, options: options)
-    guard case .success(let next) = resumed else {
+    guard case .success(var next) = resumed else {
       await close(.stopped(.rewound), state, manner, hasRecorded: true)
       return .stopped
     }
+    next.prompted = prompted
     return try await WatchedRun(session: next, expected: expected).drive(manner)
   }
 

@@ -117,7 +117,12 @@ struct TaskLedger: Codable, Sendable {
   }
 
   /// The run goes forward inside them, and their blocks take them back.
-  mutating func endReinstatement() { reinstated = [] }
+  ///
+  /// - Parameter missed: those that the rewind has done without. The way forward needs them all the same.
+  mutating func endReinstatement(missed: [TaskID]) {
+    reinstated = []
+    for id in missed { update(id) { $0.reopen() } }
+  }
 
   /// Unlike the plan alone, this knows of the files that a task wrote before an adoption replaced its action.
   func applies(after id: TaskID, in index: PlanIndex) -> [TaskID] {
