@@ -1,0 +1,35 @@
+/// Requires that undoing is as careful as doing.
+struct DrainOracle {
+  /// The drains of its own block that each change was made in.
+  private var surrounding: [HostCells.Place: Set<HostCells.Place>] = [:]
+
+  /// - Parameter waived: the chores of which the operator has kept or left a part.
+  mutating func complaint(about deed: DependentHosts.Deed, _ lineage: Lineage, waived: Set<Int>)
+    -> String?
+  {
+    let place = deed.place
+    guard deed.hasChanged, !waived.contains(place.chore), let chore = lineage.chores[place.chore],
+      let block = lineage.blocks[place.chore]
+    else { return nil }
+    switch deed.verb {
+    case "undrain": return deed.wasStopped ? "the node is stopped" : nil
+    case "drain":
+      // Under `continue` a failed host stays drained while the next batch begins.
+      guard let most = block.batchesAtOnce, block.policy != .continue else { return nil }
+      let others = Set(deed.drained.filter { $0.chore == place.chore }.map(\.host))
+        .subtracting([place.host])
+      return others.count < most ? nil : "\(others.sorted()) are drained too"
+    default: break
+    }
+    if chore.drain != .none, !deed.drained.contains(place) { return "the host is not drained" }
+    if deed.isRollback {
+      let ended = surrounding[place, default: []].subtracting(deed.drained).map(\.chore)
+      return ended.first { !waived.contains($0) }.map { "it was made inside drain-\($0)" }
+    }
+    surrounding[place] = deed.drained.filter { drain in
+      block.shape != .parallel && drain.host == place.host && drain.scope == place.scope
+        && block.chores.prefix { $0.id != chore.id }.contains { $0.id == drain.chore }
+    }
+    return nil
+  }
+}

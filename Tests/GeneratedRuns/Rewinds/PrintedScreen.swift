@@ -1,0 +1,52 @@
+/// What one command has printed, and how it has exited. The operator and the oracle know nothing else of the engine.
+struct PrintedScreen: Sendable {
+  enum Exit: Sendable {
+    case succeeded, rolledBack, stopped, killed
+    /// A rollback has failed, or something is in doubt.
+    case stuck
+    /// These two have changed nothing.
+    case asksToChoose, refused
+  }
+
+  /// The headings under which closing lines name what may differ.
+  private static let headings = [
+    "From before the correction", "Perhaps left half done", "Still there after", "Not undone",
+  ]
+
+  var exit: Exit
+  var lines: [String]
+
+  var hasActed: Bool { exit != .asksToChoose && exit != .refused }
+
+  func says(_ text: String) -> Bool { lines.contains { $0.contains(text) } }
+
+  /// The printed commands with this verb.
+  func commands(_ verb: String) throws -> [RewindCommand] {
+    try lines.compactMap { line in
+      let words = line.split(separator: " ")
+      guard let start = words.firstIndex(of: "reprise"), words.dropFirst(start + 1).first == verb[...]
+      else { return nil }
+      return try RewindCommand(words[(start + 1)...].joined(separator: " "))
+    }
+  }
+
+  /// The chores and blocks that have a step under one of the headings.
+  var named: Set<Int> {
+    var isUnderHeading = false
+    return Set(
+      lines.flatMap { line -> [Int] in
+        guard line.hasPrefix(" ") else {
+          isUnderHeading = Self.headings.contains(where: line.hasPrefix)
+          return []
+        }
+        return isUnderHeading ? line.split(separator: " ").compactMap(Self.chore(of:)) : []
+      })
+  }
+
+  /// 12 for `block-11/stop-12@db1#2`.
+  static func chore(of task: some StringProtocol) -> Int? {
+    let step = task.split(separator: "/").last?.prefix { $0 != "@" && $0 != "#" }
+    guard let parts = step?.split(separator: "-"), parts.count == 2 else { return nil }
+    return Int(parts[1])
+  }
+}

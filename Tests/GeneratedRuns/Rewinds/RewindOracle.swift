@@ -1,0 +1,115 @@
+/// Judges a corrected run by what the operator typed and read, and by what the hosts did.
+struct RewindOracle {
+  struct FreshRun {
+    var hasSucceeded: Bool
+    var cells: HostCells
+    var deeds: [DependentHosts.Deed]
+  }
+
+  private(set) var findings: [RewindFinding] = []
+  private(set) var lineage = Lineage()
+  /// The version that the run was last told to follow.
+  private(set) var runbook: RewindRunbook
+  /// The chores that a command has accepted, or whose rollback it has skipped.
+  private(set) var waived: Set<Int> = []
+  /// Whether the run has gone on with an edit without a rewind.
+  private(set) var hasKept = false
+  /// Edited without a rewind. As documented, a rollback then runs the new code for the old change.
+  private var recoded: Set<Int> = []
+  private var drains = DrainOracle()
+  /// A rewind or a rollback was asked for, and no screen has shown its end yet.
+  private var mayUndo = false
+  private var hasSeenFailure = false
+  private var changed: Set<HostCells.Place> = []
+  /// What was changed when a point of no return first acted.
+  private(set) var beforePoint: Set<HostCells.Place>?
+
+  init(_ runbook: RewindRunbook) {
+    self.runbook = runbook
+    lineage.add(runbook)
+  }
+
+  mutating func add(_ oracle: RewindFinding.Oracle, _ text: String) {
+    findings.append(RewindFinding(oracle: oracle, text: text))
+  }
+
+  /// Takes a command that has acted.
+  ///
+  /// - Parameter file: the runbook on disk.
+  mutating func note(
+    _ command: RewindCommand, file: RewindRunbook, _ deeds: [DependentHosts.Deed],
+    _ screen: PrintedScreen
+  ) {
+    if command.rewinds || command.verb == "rollback" { mayUndo = true }
+    if command.readsRunbook { adopt(file, isRewinding: command.rewinds) }
+    // Without a correction, `--accept` settles a doubt or repeats a check, and waives nothing.
+    let names =
+      command.values(of: "--skip-rollback")
+      + (command.corrects ? command.values(of: "--accept") : [])
+    waived = lineage.following(waived.union(names.compactMap(PrintedScreen.chore(of:))))
+    for deed in deeds { judge(deed) }
+    if screen.exit != .killed, screen.exit != .stuck { mayUndo = false }
+  }
+
+  private mutating func adopt(_ edited: RewindRunbook, isRewinding: Bool) {
+    if !isRewinding {
+      hasKept = true
+      for chore in runbook.chores {
+        let name = edited.chores.first { $0.id == chore.id }?.name ?? chore.name
+        if name != chore.name || name == .shell && edited.chosen != runbook.chosen {
+          recoded.insert(chore.id)
+        }
+      }
+    }
+    runbook = edited
+    lineage.add(edited)
+  }
+
+  private mutating func judge(_ deed: DependentHosts.Deed) {
+    if let complaint = drains.complaint(about: deed, lineage, waived: waived) {
+      add(.drain, "\(deed), but \(complaint)")
+    }
+    if deed.verb == "burn", beforePoint == nil { beforePoint = changed }
+    if deed.isRollback {
+      let block = lineage.blocks[deed.place.chore]
+      let hasPolicy = runbook.rollsBack || block?.policy == .rollback || block?.fit != nil
+      if !mayUndo, !(hasPolicy && hasSeenFailure) { add(.unasked, "\(deed)") }
+      if beforePoint?.contains(deed.place) == true { add(.pointOfNoReturn, "\(deed)") }
+      changed.remove(deed.place)
+    } else if deed.hasChanged, !deed.verb.hasSuffix("drain") {
+      changed.insert(deed.place)
+    }
+    hasSeenFailure = hasSeenFailure || deed.hasFailed
+  }
+
+  /// - Parameter named: by the closing lines.
+  mutating func judgeSuccess(_ cells: HostCells, named: Set<Int>, against fresh: FreshRun) {
+    guard fresh.hasSucceeded else {
+      let guards = fresh.deeds.filter {
+        $0.hasFailed && $0.verb == "permits" && lineage.blocks[$0.place.chore]?.fit == nil
+      }
+      if guards.isEmpty { add(.fresh, "a fresh run fails: \(fresh.deeds.filter(\.hasFailed))") }
+      if let passed = guards.first(where: { !waived.contains($0.place.chore) }) {
+        add(.requirement, "in a fresh run, \(passed)")
+      }
+      return
+    }
+    if let difference = difference(cells, from: fresh.cells, but: named) { add(.fresh, difference) }
+  }
+
+  mutating func judgeRollback(_ cells: HostCells, named: Set<Int>) {
+    if let difference = difference(cells, from: HostCells(), but: named.union(recoded)) {
+      add(.restored, difference)
+    }
+  }
+
+  private func difference(_ cells: HostCells, from expected: HostCells, but named: Set<Int>)
+    -> String?
+  {
+    let excused = lineage.following(named)
+    return Set(cells.values.keys).union(expected.values.keys)
+      .filter { cells.values[$0] != expected.values[$0] && !excused.contains($0.place.chore) }
+      .map { "\($0) is \(cells.values[$0] ?? "absent"), not \(expected.values[$0] ?? "absent")" }
+      .min()
+  }
+}

@@ -1,0 +1,33 @@
+import GeneratedRuns
+import RunbookTestSupport
+import Testing
+
+@Suite("Generated runs that are corrected, compared with a fresh run of their final version")
+struct GeneratedRewindTests {
+  /// `make soak` goes on from here.
+  @Test(arguments: 0..<4)
+  func endAsAFreshRunWould(part: UInt64) async throws {
+    for seed in Sample.of((part * 50)..<(part * 50 + 50), 10, for: "rewinds \(part)") {
+      let report = try await RewindTrial.run(seed: seed)
+      #expect(report.findings.isEmpty, "make soak-runs RUNS='rewinds 1 \(seed)'\n\(report)")
+    }
+  }
+
+  @Test func manySucceedAfterARewind() async throws {
+    var count = 0
+    for seed in UInt64(0)..<20 {
+      let report = try await RewindTrial.run(seed: seed)
+      if report.hasRewound, report.hasSucceeded { count += 1 }
+    }
+    #expect(count >= 4)
+  }
+
+  @Test(arguments: RewindTrial.Cheat.allCases)
+  func theOracleFinds(_ cheat: RewindTrial.Cheat) async throws {
+    for seed in UInt64(0)..<1000 {
+      let report = try await RewindTrial.run(seed: seed, cheat: cheat)
+      if report.findings.contains(where: { $0.oracle == cheat.oracle }) { return }
+    }
+    Issue.record("no finding")
+  }
+}
