@@ -3,9 +3,23 @@
 extension RewindRunbook {
   init(drawing choices: inout Choices) {
     rollsBack = choices.chance(1, in: 8)
-    endsWithQuestion = choices.chance(1, in: 4)
+    endsWithQuestion = rollsBack || choices.chance(1, in: 6)
     if choices.chance(1, in: 6) { zones.append("a") }
-    for index in 0..<choices.pick(1, 2, 2, 3) { insertBlock(at: index, &choices) }
+    // Small runs are fast, and their stories are short.
+    let mostTasks = choices.pick(10, 14, 14, 20, 40)
+    repeat {
+      blocks = []
+      for index in 0..<choices.pick(1, 2, 2, 3, 3) { insertBlock(at: index, &choices) }
+    } while taskCount > mostTasks
+  }
+
+  private var taskCount: Int {
+    blocks.flatMap { block in
+      block.chores.map { chore in
+        chore.steps(scope: "", isPerHost: false).count * (block.items == nil ? 1 : 2)
+          * (chore.isLocal && block.batchesAtOnce == nil ? 1 : zones.count)
+      }
+    }.reduce(0, +)
   }
 
   mutating func insertBlock(at index: Int, _ choices: inout Choices) {

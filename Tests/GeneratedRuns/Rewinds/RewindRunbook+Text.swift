@@ -44,7 +44,7 @@ extension RewindRunbook {
     // These keep the run open until the operator has made all corrections.
     let tail: [String?] = [
       endsWithQuestion ? #"step finish { confirm "Finish?" }"# : nil,
-      "step last on any g { check `opened 0` on failure stop }",
+      "step last on any g { check `opened 0` }",
     ]
     return (head + blocks.map(text(of:)) + tail).compactMap(\.self).joined(separator: "\n")
   }

@@ -206,7 +206,7 @@ package struct RewindTrial {
       kind: choices.pick(.failsAtOnce, .failsAtOnce, .failsAfterwards, .failsAfterwards, .powerCut),
       countdown: Int.random(in: 0..<choices.pick(4, 12), using: &choices))
     let blocks = venue.runbook.blocks.filter { $0.fit != nil }
-    let isOpen = correctionsLeft == 0
+    let isOpen = correctionsLeft == 0 || venue.runbook.rollsBack
     venue.hosts.world.withLock { world in
       world.spared.formUnion(blocks.flatMap { [$0.id] + $0.chores.map(\.id) })
       (world.isOpen, world.hasHadTrouble) = (isOpen, false)
