@@ -23,10 +23,10 @@ struct PrintedScreen: Sendable {
   /// The printed commands with this verb.
   func commands(_ verb: String) throws -> [RewindCommand] {
     try lines.compactMap { line in
-      let words = line.split(separator: " ")
-      guard let start = words.firstIndex(of: "reprise"), words.dropFirst(start + 1).first == verb[...]
-      else { return nil }
-      return try RewindCommand(words[(start + 1)...].joined(separator: " "))
+      // Two spaces set a command off from the words around it.
+      try line.split(separator: "  ").map { $0.drop { $0 == " " } }
+        .first { $0.hasPrefix("reprise \(verb) ") }
+        .map { try RewindCommand($0.dropFirst("reprise ".count)) }
     }
   }
 

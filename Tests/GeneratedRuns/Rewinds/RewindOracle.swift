@@ -69,7 +69,11 @@ struct RewindOracle {
     if let complaint = drains.complaint(about: deed, lineage, waived: waived) {
       add(.drain, "\(deed), but \(complaint)")
     }
-    if deed.verb == "burn", beforePoint == nil { beforePoint = changed }
+    if deed.verb == "burn", beforePoint == nil {
+      // An edit can put a point in front of steps that the run has kept.
+      let later = runbook.chores.map(\.id).drop { $0 != deed.place.chore }
+      beforePoint = changed.filter { !hasKept || !later.contains($0.chore) }
+    }
     if deed.isRollback {
       let block = lineage.blocks[deed.place.chore]
       let hasPolicy = runbook.rollsBack || block?.policy == .rollback || block?.fit != nil

@@ -36,7 +36,9 @@ extension RewindRunbook {
 
   var text: String {
     let head: [String?] =
-      declaredInputs.map { $0 == "names" ? #"input names: list = ["x", "y"]"# : "input \($0) = \"a\"" }
+      declaredInputs.map {
+        $0 == "names" ? #"input names: list = ["x", "y"]"# : "input \($0) = \"a\""
+      }
       + [
         usedWords.contains(.shell) ? "shell `chosen() { echo \(chosen.code) ; }`" : nil,
         rollsBack ? "on failure rollback" : nil,

@@ -176,12 +176,13 @@ package struct RewindTrial {
 
   private mutating func type(_ command: RewindCommand) async throws -> PrintedScreen {
     let (killedAfter, before) = (prepareAccident(), cells.values)
+    report.story.append(
+      "$ \(command)" + (killedAfter.map { "  # killed after \($0) events" } ?? ""))
     let screen = try await venue.perform(command, killedAfter: killedAfter)
     let (deeds, hadTrouble) = venue.hosts.world.withLock { world in
       defer { (world.deeds, world.trouble) = ([], nil) }
       return (world.deeds, world.hasHadTrouble)
     }
-    report.story.append("$ \(command)" + (screen.exit == .killed ? "  # killed" : ""))
     report.story += deeds.map { "    \($0)" } + screen.lines.map { "  | " + $0 }
     guard screen.hasActed else { return screen }
     if hadTrouble || screen.exit == .killed { accidentsLeft -= 1 }
@@ -217,7 +218,8 @@ package struct RewindTrial {
 
   /// The command as the oracle hears of it.
   private func admitted(_ command: RewindCommand) throws -> RewindCommand {
-    let hidden = cheat == .rewindsSecretly ? "--rewind" : cheat == .acceptsSecretly ? "--accept" : ""
+    let hidden =
+      cheat == .rewindsSecretly ? "--rewind" : cheat == .acceptsSecretly ? "--accept" : ""
     return try RewindCommand(
       command.words.map { $0 == hidden ? "--adopt" : $0 }.joined(separator: " "))
   }

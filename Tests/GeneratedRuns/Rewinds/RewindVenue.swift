@@ -48,7 +48,9 @@ struct RewindVenue {
       let (review, mark) = try review(command, state)
       let text = CorrectionText(review.offer, commands: commands)
       shown = text.lines.map(\.plain)
-      if let refusal = review.refusal { return .init(exit: .refused, lines: shown + ["\(refusal)"]) }
+      if let refusal = review.refusal {
+        return .init(exit: .refused, lines: shown + ["\(refusal)"])
+      }
       shown += review.problems.map { "\($0)" }
       if !review.problems.isEmpty, review.offer.rewinding == nil {
         return .init(exit: .refused, lines: shown)
@@ -79,7 +81,9 @@ struct RewindVenue {
     guard command.readsRunbook else {
       return (CorrectionReview(state, adopting: nil, wish: wish, by: "test"), Mark.of([]))
     }
-    let inputs = state.corrected.binding.inputs.mapValues(\.inputText).merging(command.inputs) { $1 }
+    let inputs = state.corrected.binding.inputs.mapValues(\.inputText).merging(command.inputs) {
+      $1
+    }
     if edit?.inputs != inputs {
       let (plan, binding) = try runbook.compile(inputs: inputs)
       edit = (inputs, Adoption(plan: plan, binding: binding, sources: [:], by: "test"))
@@ -96,7 +100,8 @@ struct RewindVenue {
     switch command.verb {
     case "run":
       let description = RunDescription(
-        id: "sim", runbook: "test", title: nil, operator: "test", machine: "here", leavesNotes: true)
+        id: "sim", runbook: "test", title: nil, operator: "test", machine: "here", leavesNotes: true
+      )
       return RunOpening(beginning: description, in: state, by: opener(state))
     case "rollback":
       let override: NoReturnOverride? = command.has("--past-point-of-no-return") ? .flag : nil
@@ -124,9 +129,9 @@ struct RewindVenue {
       await journal.crash(at: max(last, journal.contents.facts.count + next.facts.count))
       end = try await simulation.drive(next)
     }
-    if killedAfter == nil, case .journalFailed = end {
-      let events = journal.contents.facts.suffix(8).map { "\($0.event)" }
-      throw TestFailure("the command does not end:\n" + events.joined(separator: "\n"))
+    if case .journalFailed(let error) = end, killedAfter == nil || error != .other("crash") {
+      let events = journal.contents.facts.suffix(8).map { "\($0.event)".prefix(200) }
+      throw TestFailure("the command does not end (\(error)):\n" + events.joined(separator: "\n"))
     }
     return await closing(end)
   }
