@@ -37,6 +37,10 @@ struct RewindCommand: Hashable, Sendable, CustomStringConvertible {
 
   func tasks(of option: String) -> [TaskName] { values(of: option).map { TaskName($0) } }
 
+  func replacing(_ option: String, with other: String) throws -> RewindCommand {
+    try RewindCommand(words.map { $0 == option ? other : $0 }.joined(separator: " "))
+  }
+
   var inputs: [String: String] {
     let pairs = values(of: "--input").map { $0.split(separator: "=", maxSplits: 1) }
     return Dictionary(pairs.map { (String($0[0]), String($0[1])) }) { $1 }

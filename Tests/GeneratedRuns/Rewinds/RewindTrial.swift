@@ -114,7 +114,8 @@ package struct RewindTrial {
       let open = try screen.commands("resume").filter { command in
         futile.count { $0 == command } < (command.has("--accept") ? 1 : 2)
       }
-      if screen.hasActed, correctionsLeft > 0, open.isEmpty || choices.chance(2, in: 3) {
+      let isHeld = open.isEmpty || screen.says("opened 0") || screen.says("Finish?")
+      if screen.hasActed, correctionsLeft > 0, isHeld || choices.chance(2, in: 3) {
         screen = try await correct() ?? screen
         continue
       }
@@ -124,6 +125,10 @@ package struct RewindTrial {
         command = try RewindCommand("resume sim --adopt --yes")
       }
       futile.append(command)
+      // The other decision about a step without a rollback is in the manual, not on the screen.
+      if command.rewinds, choices.chance(1, in: 3) {
+        command = try command.replacing("--rerun", with: "--accept")
+      }
       screen = try await type(command)
       if screen.exit == .refused { oracle.add(.deadEnd, "`\(command)` is printed, but refused") }
     }
@@ -218,9 +223,10 @@ package struct RewindTrial {
 
   /// The command as the oracle hears of it.
   private func admitted(_ command: RewindCommand) throws -> RewindCommand {
-    let hidden =
-      cheat == .rewindsSecretly ? "--rewind" : cheat == .acceptsSecretly ? "--accept" : ""
-    return try RewindCommand(
-      command.words.map { $0 == hidden ? "--adopt" : $0 }.joined(separator: " "))
+    switch cheat {
+    case .rewindsSecretly: try command.replacing("--rewind", with: "--adopt")
+    case .acceptsSecretly: try command.replacing("--accept", with: "--rerun")
+    default: command
+    }
   }
 }
