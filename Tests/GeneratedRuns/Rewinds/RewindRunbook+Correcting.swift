@@ -3,14 +3,15 @@
 extension RewindRunbook {
   private enum Correction: CaseIterable {
     case input, value, name, check, condition, phaseCondition, shell, list
-    case addedChore, addedBlock, removal, order, addedHost, column
+    case addedChore, addedBlock, removal, order, addedHost, column, refusedValue
   }
 
   /// The next version, and what the operator has changed.
   func corrected(_ choices: inout Choices) -> (runbook: RewindRunbook, what: String) {
     while true {
       var next = self
-      let correction = choices.pick(from: Correction.allCases + [.input, .input, .input, .input])
+      let correction = choices.pick(
+        from: Correction.allCases + [.input, .input, .input, .input, .refusedValue, .refusedValue])
       next.make(correction, &choices)
       guard next.isCoherent, !next.blocks.isEmpty else { continue }
       if next.text != text || next.givenInputs != givenInputs || next.zones != zones {
@@ -48,6 +49,9 @@ extension RewindRunbook {
     case .removal: blocks[index].chores.remove(at: position)
     case .order where position > 0: blocks[index].chores.swapAt(position - 1, position)
     case .order: blocks.swapAt(max(0, index - 1), index)
+    case .refusedValue:
+      guard let guarding = chores.first(where: { $0.kind == .require }) else { break }
+      inputs[guarding.value == .input("version") ? "version" : "tag"] = guarding.forbidden
     case .addedHost: if zones.count < 4 { zones.append(choices.pick("a", "b")) }
     case .column: zones[choices.pick(0, 1)] = letter
     }
