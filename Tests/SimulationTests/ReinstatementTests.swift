@@ -65,7 +65,9 @@ struct ReinstatementTests {
           """
         return (world, try world.simulate(body, hosts: 1))
       },
-      after: { if case .attemptStarted(_, let one) = $0 { one.purpose == .rollback } else { false } })
+      after: {
+        if case .attemptStarted(_, let one) = $0 { one.purpose == .rollback } else { false }
+      })
     #expect(try await run.resume(run.correction(nil, to: "start")) == .ended(.succeeded))
     let actions = ["slow undrain", "drain", "-start", "start", "slow undrain"]
     #expect(Array(world.log.dropFirst(2)) == actions.map { $0 + "@db1" })

@@ -30,10 +30,11 @@ package struct Remainder: Codable, Hashable, Sendable {
   }
 
   package static func all(in state: RunState) -> [Remainder] {
-    state.corrections.remainders + state.tasks { !$0.changeLog.remainders.isEmpty }.sorted {
-      $0.id.description < $1.id.description
-    }
-    .flatMap { task in task.changeLog.remainders.map { Remainder(task: task.id, cause: $0) } }
+    state.corrections.remainders
+      + state.tasks { !$0.changeLog.remainders.isEmpty }.sorted {
+        $0.id.description < $1.id.description
+      }
+      .flatMap { task in task.changeLog.remainders.map { Remainder(task: task.id, cause: $0) } }
   }
 
   /// What the pass of a rollback that is about to end well leaves behind.

@@ -44,7 +44,8 @@ package struct HostLeftBehind: Hashable, Sendable {
       }
     }
     // A rewind has forgotten these, but could not undo them there.
-    changed = (state.corrections.remainders.map(\.task).filter { $0.host == name } + changed).withoutRepeats
+    changed =
+      (state.corrections.remainders.map(\.task).filter { $0.host == name } + changed).withoutRepeats
   }
 }
 

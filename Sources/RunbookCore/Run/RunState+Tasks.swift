@@ -143,7 +143,8 @@ extension RunState {
   /// or `first of`, only those that were cancelled, or that have held the rollback back.
   package var reopenable: [TaskID] {
     tasks.values.filter { task in
-      guard task.hasFailed, case .none = task.undo, !isUndone(task.id), !reinstated.contains(task.id),
+      guard task.hasFailed, case .none = task.undo, !isUndone(task.id),
+        !reinstated.contains(task.id),
         index.step(task.id.step) != nil
       else { return false }
       if task.wasCancelled || awaitsOperator(task.id) { return true }

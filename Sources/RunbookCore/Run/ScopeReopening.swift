@@ -44,7 +44,9 @@ struct ScopeReopening {
 extension RunState {
   /// The rolled back scopes of an ended run that a resume runs forward again, outermost first.
   package var scopesToReopen: [Instance] {
-    guard outcome?.isFinal == false, !rollbacks.isEmpty, corrections.rewind == nil else { return [] }
+    guard outcome?.isFinal == false, !rollbacks.isEmpty, corrections.rewind == nil else {
+      return []
+    }
     let isPastNoReturn = !barrier().isEmpty
     var scopes: Set<Instance> = []
     for (scope, rollback) in rollbacks
@@ -72,7 +74,9 @@ extension RunState {
   }
 
   /// The state with the edit that a rewind is for.
-  package var corrected: RunState { assuming(corrections.pendingAdoption.map { [.adopted($0)] } ?? []) }
+  package var corrected: RunState {
+    assuming(corrections.pendingAdoption.map { [.adopted($0)] } ?? [])
+  }
 
   /// The state as it would be after these events, which are not journaled.
   package func assuming(_ events: [Event]) -> RunState {

@@ -36,10 +36,13 @@ package enum Agreement {
   /// The changes that were made with an earlier reading of the step, unless an operator has chosen to keep them.
   package static func actions(using instance: Instance, in state: RunState) -> [TaskID] {
     guard let step = state.index.step(instance.path) else { return [] }
-    let agreed = Set(step.outputs.filter { $0.isAgreed == true && $0.isLasting != true }.map(\.name))
+    let agreed = Set(
+      step.outputs.filter { $0.isAgreed == true && $0.isLasting != true }.map(\.name))
     let readers = state.index.steps.filter { reader in
       !agreed.isEmpty && reader.changesHost
-        && state.outputs(usedBy: reader).contains { agreed.contains($0.name) && $0.writers.contains(step.path) }
+        && state.outputs(usedBy: reader).contains {
+          agreed.contains($0.name) && $0.writers.contains(step.path)
+        }
     }.map(\.path)
     return state.tasks(inBatch: instance.batch).filter { id in
       readers.contains(id.step) && !state.corrections.outdatedTasks.contains(id)

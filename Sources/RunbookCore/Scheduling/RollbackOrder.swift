@@ -27,7 +27,8 @@ extension RunState {
       order.add(applies: applies, after: id)
       order.add(id, on: site(of: id), history(of: task))
     }
-    return index.respectingTemporaryChanges(index.orderingRollbackBlocks(in: order.groups(in: index)))
+    return index.respectingTemporaryChanges(
+      index.orderingRollbackBlocks(in: order.groups(in: index)))
   }
 
   private func history(of task: TaskState) -> UndoOrder.History {
@@ -55,7 +56,9 @@ extension RunState {
       mayUndo($0, despite: barrier) || tasks[$0]?.undo != TaskState.RollbackProgress.none
         || index.step($0.step)?.isUndoneAtEnd == true
     }
-    let unmade = reinstated.filter { tasks[$0]?.hasFailed == true }.sorted { $0.description < $1.description }
+    let unmade = reinstated.filter { tasks[$0]?.hasFailed == true }.sorted {
+      $0.description < $1.description
+    }
     return (unmade + order.joined()).withoutRepeats.filter { id in
       if unmade.contains(id) { return true }
       return switch tasks[id]?.undo ?? .none {

@@ -31,7 +31,9 @@ enum RollbackScheduler {
   static func undo(_ node: Int, _ scope: Instance, _ pass: inout SchedulingPass) -> Advancement {
     if continues(.scope(scope), &pass) { return .active }
     let ids = pass.state.tasks(in: node, scope)
-    if let progress = prepare(ids, barrier: pass.state.barrier(for: scope), &pass) { return progress }
+    if let progress = prepare(ids, barrier: pass.state.barrier(for: scope), &pass) {
+      return progress
+    }
     let barrier = pass.state.barrier(for: scope)
     let order = pass.state.undoTurns(node, scope) {
       pass.state.mayUndo($0, despite: barrier) && !pass.state.reinstated.contains($0)
@@ -89,7 +91,9 @@ enum RollbackScheduler {
   private static func prepare(_ ids: [TaskID], barrier: [Instance], _ pass: inout SchedulingPass)
     -> Advancement?
   {
-    if waitsForLimit(ids.filter { pass.state.tasks[$0]?.phase != .toCome }, pass.state) { return .idle }
+    if waitsForLimit(ids.filter { pass.state.tasks[$0]?.phase != .toCome }, pass.state) {
+      return .idle
+    }
     return settle(ids, barrier: barrier, &pass) == .active ? .active : nil
   }
 
@@ -128,8 +132,8 @@ enum RollbackScheduler {
       var progress = reinstatement?.prepare(for: queue[position...], &pass) ?? .ended
       if progress == .ended {
         var results: Set<Advancement> = []
-        for turn in group where UndoPlan.earlierEnd(of: turn.task, in: pass.state) ?? .max >= turn.end
-        {
+        for turn in group
+        where UndoPlan.earlierEnd(of: turn.task, in: pass.state) ?? .max >= turn.end {
           results.insert(TaskRollback.advance(turn.task, &pass))
         }
         progress = Advancement(results)

@@ -293,7 +293,8 @@ final class AttemptTracker {
     case .start:
       // Don't start an action in a cancelled run, or only to roll it back. If an earlier owner's frame is
       // still on its way, the host refuses it because of its epoch.
-      let isUndone = attempt.attempt.purpose == .forward && run.state.isUndone(attempt.task)
+      let isUndone =
+        attempt.attempt.purpose == .forward && run.state.isUndone(attempt.task)
         && !run.state.reinstated.contains(attempt.task)
       guard run.state.cancelledBy == nil, !isUndone else {
         let why = isUndone ? "undone before it started" : "cancelled before it started"

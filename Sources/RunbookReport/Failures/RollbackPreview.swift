@@ -99,7 +99,8 @@ package struct RollbackPreview: Hashable, Sendable {
       }
       add(.wouldUndo, pending, how, state)
     }
-    let again = state.reinstatements(toUndo: entries.filter { $0.verdict == .wouldUndo }.flatMap(\.tasks))
+    let again = state.reinstatements(
+      toUndo: entries.filter { $0.verdict == .wouldUndo }.flatMap(\.tasks))
     reinstated = ReportPage.grouped(again, by: \.step).map { $0[0].step + state.place($0) }
   }
 
@@ -127,7 +128,13 @@ package struct RollbackPreview: Hashable, Sendable {
     let undone = section("It would undo, in this order:", .wouldUndo)
     return warning + section("In doubt, to be decided first:", .inDoubt)
       + (undone.isEmpty ? [Line("There is nothing to undo.")] : undone)
-      + (reinstated.isEmpty ? [] : [Line("To do so, it would repeat \(Words.list(reinstated, most: 8)), and take that back afterwards.")])
+      + (reinstated.isEmpty
+        ? []
+        : [
+          Line(
+            "To do so, it would repeat \(Words.list(reinstated, most: 8)), and take that back afterwards."
+          )
+        ])
   }
 
   /// The entries with these verdicts under a heading; empty if there are none.

@@ -21,10 +21,13 @@ struct StillChangedText {
       changed.dropped,
       under: "Perhaps left half done, because the step was dropped after its action had run:"
     ) { _ in nil }
-      + list(changed.outdated, under: "From before the correction, so a fresh run may differ:") { _ in nil }
+      + list(changed.outdated, under: "From before the correction, so a fresh run may differ:") {
+        _ in nil
+      }
       + table(
         changed.remaining(in: state, ReportWords(.en)).map { ($0, $1) },
-        under: state.rollbacks.isEmpty && !state.corrections.remainders.isEmpty ? "Still there after the rewind:" : "Still there after the rollback:")
+        under: state.rollbacks.isEmpty && !state.corrections.remainders.isEmpty
+          ? "Still there after the rewind:" : "Still there after the rollback:")
   }
 
   private func table(_ kept: [(step: String, reason: String)], under head: String) -> [Line] {

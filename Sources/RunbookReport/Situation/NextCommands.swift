@@ -125,7 +125,9 @@ package struct NextCommands: Sendable {
   /// For hosts that can't agree on a value without those that have acted on it.
   private static func rereading(_ state: RunState) -> [NextCommand] {
     let failed = state.tasks { if case .failed(.output)? = $0.outcome { true } else { false } }
-    let stuck = failed.map(\.id.instance).withoutRepeats.first { !Agreement.actions(using: $0, in: state).isEmpty }
+    let stuck = failed.map(\.id.instance).withoutRepeats.first {
+      !Agreement.actions(using: $0, in: state).isEmpty
+    }
     return stuck.map { [.rewind(to: TaskID($0.path, batch: $0.batch).description)] } ?? []
   }
 

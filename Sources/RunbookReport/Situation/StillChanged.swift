@@ -33,8 +33,12 @@ package struct StillChanged: Sendable {
     }
     dropped = DroppedTasks.all(in: state)
     let skips = state.corrections.outdatedDecisions.map { TaskID($0.path, batch: $0.batch) }
-    func rank(_ id: TaskID) -> (Int, String) { (state.index.node(named: id.step) ?? .max, id.description) }
-    outdated = state.outcome == .succeeded ? (state.corrections.outdatedTasks + skips).sorted { rank($0) < rank($1) } : []
+    func rank(_ id: TaskID) -> (Int, String) {
+      (state.index.node(named: id.step) ?? .max, id.description)
+    }
+    outdated =
+      state.outcome == .succeeded
+      ? (state.corrections.outdatedTasks + skips).sorted { rank($0) < rank($1) } : []
     skipped = state.skippedRollbacks
     irreversible = state.notUndone
     remainders = Remainder.all(in: state).map { ($0.task, Self.phrase(for: $0, state, evidence)) }
@@ -89,7 +93,9 @@ package struct StillChanged: Sendable {
         french: "ses fichiers sont restaurés mais pas chargés : l'étape ne déclenche plus `\(code)`"
       )
     case .beforeRewind(let reason):
-      return Phrase(english: "what it did before the rewind (\(reason))", french: "ce qu'elle a fait avant le retour (\(reason))")
+      return Phrase(
+        english: "what it did before the rewind (\(reason))",
+        french: "ce qu'elle a fait avant le retour (\(reason))")
     case .lacksOutput(let name, let attempt):
       return Phrase(
         english: "whatever attempt \(attempt) changed: its `\(name)` is not known",

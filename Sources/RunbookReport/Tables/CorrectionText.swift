@@ -46,7 +46,8 @@ package struct CorrectionText {
     }
     return [Line("A rewind goes back to \(Words.list(starts)):")]
       + rows("can't undo", stays, .attention)
-      + rows("first runs", names(state.reinstatements(toUndo: undone))) + rows("undoes", names(undone))
+      + rows("first runs", names(state.reinstatements(toUndo: undone)))
+      + rows("undoes", names(undone))
       + rows("repeats", names(again)) + rows("keeps", names(rewinding.kept))
   }
 

@@ -150,7 +150,9 @@ struct TaskLedger: Codable, Sendable {
   /// For a resume after the run has ended: failed rollbacks start again, and excluded tasks may start.
   mutating func reopenFailures(excluded: [TaskID]) {
     previouslyExcluded.formUnion(excluded)
-    for id in reinstated where tasks[id]?.hasFailed == true && tasks[id]?.isUndoneBadly == false { reinstate(id) }
+    for id in reinstated where tasks[id]?.hasFailed == true && tasks[id]?.isUndoneBadly == false {
+      reinstate(id)
+    }
     for (id, task) in tasks where task.isUndoneBadly { update(id) { $0.undo = .none } }
   }
 

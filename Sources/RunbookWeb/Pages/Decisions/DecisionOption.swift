@@ -13,7 +13,8 @@ struct DecisionOption {
   /// Nil if the decision is not available.
   init?(_ decision: RunDecision, _ view: RunView) {
     if case .rewind = decision {
-      guard view.reader.mayMake(decision), decision.rewindOffer(for: view.summary, view.state) != nil
+      guard view.reader.mayMake(decision),
+        decision.rewindOffer(for: view.summary, view.state) != nil
       else { return nil }
       tasks = []
     } else if let name = decision.task {
@@ -71,7 +72,8 @@ struct DecisionOption {
     switch decision {
     case .stop, .accept, .resumeOnAllHosts: false
     case .resume(let ignoresDrift): ignoresDrift
-    case .cancel, .rollback, .close, .rerun, .skipRollback, .without, .continueWithout, .rewind: true
+    case .cancel, .rollback, .close, .rerun, .skipRollback, .without, .continueWithout, .rewind:
+      true
     }
   }
 

@@ -79,7 +79,8 @@ struct DecisionText {
           words("Rewind to \(step)", "Revenir à \(step)"),
           words(
             "Undoes this step and all later ones, forgets their results and approvals, and goes forward again.",
-            "Défait cette étape et les suivantes, oublie leurs résultats et approbations, puis repart en avant.")
+            "Défait cette étape et les suivantes, oublie leurs résultats et approbations, puis repart en avant."
+          )
         )
       case .accept: Self.accept(task, view)
       case .rerun: Self.rerun(task, view)
@@ -157,7 +158,8 @@ struct DecisionText {
         words("Retry and resume", "Réessayer et reprendre"),
         words(
           "Runs the failed tasks again, their actions too, then continues. Nothing that succeeded is repeated.",
-          "Relance les tâches en échec, actions comprises, puis continue. Rien de ce qui a réussi n'est refait.")
+          "Relance les tâches en échec, actions comprises, puis continue. Rien de ce qui a réussi n'est refait."
+        )
       )
     }
     return (
