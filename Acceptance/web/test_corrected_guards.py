@@ -1,7 +1,5 @@
 """A guard that has passed for one input or file says nothing about another."""
 
-import re
-
 from peers import Host
 from served import REPRISE, Place, ServedTest, eventually
 
@@ -39,11 +37,12 @@ class CorrectedGuards(ServedTest):
             (f'{COUNT} step go when rows > 100 {{ confirm "Go?" }}', ["count"], 75),
             (f'{COUNT} phase big when rows > 100 {{ step go {{ confirm "Go?" }} }}', ["count"], 75),
         ):
-            self.place = Place(self)
-            self.stop_at_gate(f"{steps} {GATE} {PAY}")
-            offered = re.findall(r"--rerun (\w+)", self.place.reprise(*CORRECT, status=75))
-            self.place.reprise(*CORRECT, *(f"--rerun={step}" for step in offered), status=status)
-            self.assertEqual((offered, self.file("paid").exists()), (named, False), steps)
+            for reruns in ([], [f"--rerun={step}" for step in named]):
+                self.place = Place(self)
+                self.stop_at_gate(f"{steps} {GATE} {PAY}")
+                screen = self.place.reprise(*CORRECT, *reruns, status=status)
+                self.assertIn("edited runbook adopted", screen, steps)
+                self.assertFalse(self.file("paid").exists(), steps)
 
     def test_accepting_it_by_name_goes_on(self):
         self.stop_at_gate(f"{SMALL} step cap {{ require `small` }} {GATE} {PAY}")

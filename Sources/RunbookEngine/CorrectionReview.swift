@@ -261,13 +261,15 @@ package struct CorrectionReview: Sendable {
     offer.changedFiles.flatMap(\.tasks).filter { !state.corrections.outdatedTasks.contains($0) }
   }
 
-  /// The skipped places with a guard that a fresh run might pass through, and this one would not. `DueQuestions` looks
-  /// after those with named approvers.
+  /// The skipped places with a question or requirement that a fresh run might pass through, and this one would not.
+  /// `DueQuestions` looks after those with named approvers.
   private func bypassedGuards(_ review: AdoptionReview, _ places: Set<Instance>) -> [TaskID] {
     let again = state.tasks.keys.filter { !fitting(wish.rerun, [$0]).isEmpty }
     let guarded = places.union(OutputReaders(of: again, in: state).skips).filter { place in
       (state.leftOutScopes.contains(place) || state.steps[place]?.isLeftOut == true)
-        && state.index.guards(in: place).contains { $0.answerers == nil }
+        && state.index.guards(in: place).contains {
+          $0.answerers == nil && ($0.question != nil || !$0.requires.isEmpty)
+        }
         && !review.reopenedPhases.contains(place)
     }
     if guarded.isEmpty || state.rollbacks[Instance("")] != nil { return [] }
