@@ -111,9 +111,11 @@ def test_a_file_that_the_run_itself_replaces_is_no_correction(desk):
 
 
 def test_nothing_is_undone_for_a_runbook_that_lacks_a_secret(desk, hosts):
-    text = 'secret key from env "UNSET_KEY"' + RELEASE.replace("HOME", str(desk.directory))
-    desk.write_steps(text)
-    desk.reprise("resume", "--rewind", "--input=version=v3", "--yes", status=65)
+    login = 'secret key from env "UNSET_KEY" step login { check `test -n "$key"` }'
+    desk.write_steps(RELEASE.replace("HOME", str(desk.directory)) + login)
+    hosts[0].open("relink")
+    screen = desk.reprise("resume", "--rewind", "--input=version=v3", "--yes", status=65)
+    assert "UNSET_KEY is not set" in screen
     assert running(hosts) == ["v2", "v1"]
 
 

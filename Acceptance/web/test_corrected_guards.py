@@ -37,10 +37,10 @@ class CorrectedGuards(ServedTest):
             (f'{COUNT} step go when rows > 100 {{ confirm "Go?" }}', ["count"], 75),
             (f'{COUNT} phase big when rows > 100 {{ step go {{ confirm "Go?" }} }}', ["count"], 75),
         ):
-            for reruns in ([], [f"--rerun={step}" for step in named]):
+            for way in (["--rewind"], [f"--rerun={step}" for step in named]):
                 self.place = Place(self)
                 self.stop_at_gate(f"{steps} {GATE} {PAY}")
-                screen = self.place.reprise(*CORRECT, *reruns, status=status)
+                screen = self.place.reprise(*CORRECT, *way, status=status)
                 self.assertIn("edited runbook adopted", screen, steps)
                 self.assertFalse(self.file("paid").exists(), steps)
 

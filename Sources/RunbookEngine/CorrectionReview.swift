@@ -98,7 +98,7 @@ package struct CorrectionReview: Sendable {
     let plan = all.isEmpty ? nil : possiblePlan(to: all, isAsked: isAsked || underway != nil)
     // A resume does the same, without the words.
     let isNeedless =
-      plan.map { $0.isHarmless && $0.dropsNoResult } == true && keeping?.isSettled == true
+      plan.map { $0.undone.isEmpty && $0.dropsNoResult } == true && keeping?.isSettled == true
     let rewound =
       isNeedless && !isAsked && underway == nil ? nil : plan.map { offerRewind($0, keeping) }
     let isNamed =

@@ -104,12 +104,12 @@ struct AdoptTests {
       try site.writeRunbook("work", Self.step("two", "; echo new") + Self.step("three"))
       let asked = try await site.reprise("resume", "--adopt", "--yes")
       #expect(asked.status == 75, "\(asked.text) \(asked.errorText)")
-      #expect(asked.text.contains("two on h1 and h2 ran before it was changed"), "\(asked.text)")
-      #expect(asked.text.contains("one on h1 and h2 ran, but is not in the edited runbook"))
-      #expect(asked.text.contains("reprise resume \(run) --adopt --rerun two"), "\(asked.text)")
+      for words in ["--adopt --accept two --accept one", "--rewind --rerun one --rerun two"] {
+        #expect(asked.text.contains("reprise resume \(run) \(words)"), "\(asked.text)")
+      }
       let half = try await site.reprise("resume", "--adopt", "--yes", "--accept", "one")
       #expect(half.status == 75, "\(half.text)")
-      #expect(!half.text.contains("is not in the edited runbook"))
+      #expect(half.text.contains("--adopt --accept one --accept two"), "\(half.text)")
       let gone = try await site.reprise(
         "resume", "--adopt", "--yes", "--rerun", "one", "--rerun", "two")
       #expect(gone.status == 75, "\(gone.text)")

@@ -220,10 +220,10 @@ struct StepFacets {
   private func text(ofSecret secret: SecretDeclaration) -> String {
     guard case .command(let code) = secret.source, plan.environments.indices.contains(secret.environment)
     else { return secret.source.text }
-    let table = plan.environments[secret.environment]
-    let reads = StepReads(code, table)
-    let values = table.meanings.filter { reads.reads($0.key, evenWithFallback: true) }.compactMap { name, meaning in
-      meaning.value(given: binding.inputs).map { ", \(name) = \($0.environmentText)" }
+    let meanings = plan.environments[secret.environment].meanings
+    let words = Set(code.text.utf8.split { !isWordByte($0) }.map { String(Substring($0)) })
+    let values = words.compactMap { name in
+      meanings[name]?.value(given: binding.inputs).map { ", \(name) = \($0.environmentText)" }
     }
     return secret.source.text + values.sorted().joined()
   }

@@ -21,7 +21,7 @@ package struct UploadedFile: Hashable, Sendable {
     }
     return uploads.compactMap { slot, tasks in
       let first = tasks.compactMap { state.tasks[$0]?.attempts.last?.ordinal }.min() ?? 0
-      let later = lastLocal.flatMap { $0.id.ordinal > first ? $0 : nil }
+      let later = lastLocal.flatMap { $0.id.ordinal ?? 0 > first ? $0 : nil }
       if later?.isInFlight == true { return nil }
       return state.pinnedContent(of: slot).map {
         UploadedFile(
