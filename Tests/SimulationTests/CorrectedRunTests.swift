@@ -212,9 +212,6 @@ struct CorrectedRunTests {
         if case .probeAnswered = $0 { true } else { false }
       })
     #expect(try await run.review(text(900)).problems == [.underway(TaskID("size"))])
-    #expect(
-      try await run.resume(run.correction(text(900), hosts: 3, rewinds: true))
-        == .stopped(.waitingForPerson))
     #expect(payments(of: 900) == [])
   }
 

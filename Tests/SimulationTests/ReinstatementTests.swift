@@ -78,6 +78,22 @@ struct ReinstatementTests {
     #expect(try await world.actions { _ = try await run.rollBack() } == undoing("db1"))
   }
 
+  @Test func aTemporaryFileIsAppliedAfterItIsTakenBack() async throws {
+    let run = try await finished(
+      """
+      phase p {
+        step page on db { write "/page" { content "x" } rollback at end }
+        step conf on db { write "/conf" { content "x" } }
+        apply `reload`
+      }
+      """, hosts: 1)
+    #expect(world.log.last?.contains("reload") == true, "\(world.log)")
+    let actions = try await world.actions { () async throws in
+      #expect(try await run.rollBack() == .ended(.rolledBack))
+    }
+    #expect(actions.last?.contains("reload") == true, "\(actions)")
+  }
+
   @Test func aBlockWithNothingToUndoIsLeftAlone() async throws {
     let run = try await finished(
       """

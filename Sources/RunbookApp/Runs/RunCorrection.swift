@@ -47,7 +47,10 @@ package struct RunCorrection: Sendable {
     let text = DifferenceText(
       review.difference, of: review.offer.state, to: edited.plan, edited.binding, commands: commands
     )
-    guard review.rewind == nil, let adoption = review.adoption else { return text.lines + effects }
+    let isChoice = !review.isSettled && review.offer.rewinding != nil
+    guard review.rewind == nil, !isChoice, let adoption = review.adoption else {
+      return text.lines + effects
+    }
     return text.lines + text.repeated(adoption.repeated) + text.kept(adoption.keptValues) + effects
   }
 

@@ -7,9 +7,14 @@ extension PlanIndex {
   /// Whether the place follows a step with `rollback at end` in that step's block.
   func isMade(_ place: Instance, inside change: Instance) -> Bool {
     guard place.batch.starts(with: change.batch), let own = node(of: change.path),
-      let other = node(of: place.path), own < other
+      let other = node(of: place.path), own < other, !isApply(place.path, of: change.path)
     else { return false }
     return ids(around: place.path).contains { self[$0].undoneAtEnd.contains(change.path) }
+  }
+
+  /// The `apply` of a temporary file follows its rollback, so it is not inside that change.
+  func isApply(_ path: StepPath, of change: StepPath) -> Bool {
+    applies[change]?.contains(path) == true
   }
 
   /// A temporary change that was made again is newer than the steps in it, but is still taken back after them.

@@ -225,6 +225,7 @@ extension RunState {
     return surroundings(of: node, batch: id.batch).flatMap { _, parent, scope in
       index[parent].undoneAtEnd.flatMap { path -> [TaskID] in
         guard let own = index.node(of: path), own < node else { return [] }
+        if isUndoing, index.isApply(id.step, of: path) { return [] }
         let step = Instance(path, batch: scope.batch)
         let hosts = steps[step]?.hosts ?? []
         let isMember =

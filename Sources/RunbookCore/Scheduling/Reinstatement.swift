@@ -66,6 +66,8 @@ struct Reinstatement {
           } == true ? TaskRollback.advance(id, &pass) : pass.endRollback(id, .satisfied)
         })
       guard progress == .ended else { return progress }
+      // Its `apply` has become due, and needs a turn.
+      if group.contains(where: { !pass.state.applies(after: $0).isEmpty }) { return .active }
     }
     return .ended
   }

@@ -19,6 +19,7 @@ package struct Command: Sendable, CustomStringConvertible {
   var without: [String] = []
   var accepted: [StepPath] = []
   var rerun: [StepPath] = []
+  var skippedRollbacks: [StepPath] = []
   /// The engine is killed so many events after those with which it takes the run over.
   package var killedAfter: Int?
   /// The world changes so many events after the command starts, or else when it has ended.
@@ -35,6 +36,7 @@ package struct Command: Sendable, CustomStringConvertible {
     }
     let options = [
       ("--limit", limit), ("--without", without), ("--accept", accepted), ("--rerun", rerun),
+      ("--skip-rollback", skippedRollbacks),
     ]
     return words + options.flatMap { option, values in values.flatMap { [option, $0] } }
   }
@@ -77,6 +79,7 @@ package struct Command: Sendable, CustomStringConvertible {
     options.review = review(in: state)
     options.rerun = rerun.map { TaskName($0) }
     options.accepted = accepted.map { TaskName($0) }
+    options.skippedRollbacks = skippedRollbacks.map { TaskName($0) }
     options.only = limit.isEmpty ? nil : limit
     options.without = without
     if let problems = options.review?.problems, !problems.isEmpty {

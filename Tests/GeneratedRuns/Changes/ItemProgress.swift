@@ -46,6 +46,12 @@ struct ItemProgress {
     {
       return false
     }
+    // A batch that was rolled back is tried again from its first item.
+    if step.isInRolling, step.blocks.contains(where: { $0.policy == .rollback }),
+      hadOutage || !failures.isEmpty
+    {
+      return false
+    }
     return !step.isInRolling || !ahead.isDisjoint(with: owners)
   }
 }

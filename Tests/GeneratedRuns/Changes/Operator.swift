@@ -160,6 +160,11 @@ struct Operator {
         state = try await venue.state()
       }
       var command = Command(verb: .resume, without: hostsToLeave(in: state), staleViews: [])
+      if idleCommands == 1 {
+        // A temporary change may be impossible to make again, for lack of a host or a value.
+        let unmade = state.reinstated.filter { state.tasks[$0]?.hasFailed == true }
+        command.skippedRollbacks = Set(unmade.map(\.step)).sorted()
+      }
       if idleCommands == 2 {
         // A run may be unable to go forward, but it can always go back.
         guard auditor.lacksValue || !state.rollbacks.isEmpty else { break }
