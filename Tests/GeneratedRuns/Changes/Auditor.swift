@@ -145,7 +145,9 @@ struct Auditor {
     if let question = approvals.missing(for: execution, step, owners) {
       report(.approval, "\(execution): nobody said yes to this in \(question.name)")
     }
-    if items.isFinished(execution, step, owners, in: model) {
+    // A rollback makes the temporary changes of a finished item again.
+    let isRemade = step.undo == .atEnd && !undone.isDisjoint(with: shares)
+    if !isRemade, items.isFinished(execution, step, owners, in: model) {
       report(.finishedItem, "\(execution): the loop had gone on to a later item")
     }
     items.note(execution, step, owners)
