@@ -62,7 +62,7 @@ class WaitingChecks(ServedTest):
         self.start_waiting("run", "work")
         self.place.reprise("stop", "work")
         self.write(check, action="echo new >> log")
-        self.assertIn("--rerun act", self.place.reprise("resume", "--adopt", "--yes", status=75))
+        self.assertIn("--accept act", self.place.reprise("resume", "--adopt", "--yes", status=75))
 
     def test_a_changed_action_can_run_again(self):
         self.change_the_action_too("check `grep -q new log`")

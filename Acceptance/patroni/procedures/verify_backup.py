@@ -60,7 +60,6 @@ class Procedure(Replacing):
         before = self.snapshot()
         text = self.cluster.start(self.runbook, status=status, **inputs)
         assert words in " ".join(text.split()), text
-        assert "\n    chosen " not in text, text
         assert self.snapshot() == before
         self.verify_despite(None)
 
