@@ -120,7 +120,9 @@ def test_nothing_is_undone_for_a_runbook_that_lacks_a_secret(desk, hosts):
 
 
 def test_a_failed_apply_cannot_be_accepted(desk):
-    desk.write("work", f'step conf {{ write "{desk.directory}/c" {{ content "x" }} apply `false` }}')
+    desk.write(
+        "work", f'step conf {{ write "{desk.directory}/c" {{ content "x" }} apply `false` }}'
+    )
     desk.run(status=1)
     desk.reprise("resume", "--accept=conf", status=64)
 
