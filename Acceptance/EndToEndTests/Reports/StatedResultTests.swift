@@ -40,11 +40,11 @@ struct StatedResultTests {
       """)
   }
 
-  @Test func aVerdictIsFollowedByNoOtherOutput() async throws {
+  @Test func aVerdictHidesNoOtherOutput() async throws {
     try await Workplace().expect(
       Self.finding
         + "step note { output inner from `echo 42` } step judge { check `true` else result }",
-      "ends 0 run work; grep ^Writes said; if sed -n '/^Writes/,$p' said | grep inner; then exit 1; fi"
+      "ends 0 run work; grep ^Writes said; sed -n '/^Writes/,$p' said | grep 'inner  42'"
     )
   }
 
