@@ -43,7 +43,8 @@ package struct SecretReading: SecretReader {
     case .file(let path, let key):
       return try file(secret.name, Path.join(directory, path), key: key)
     case .command(let code):
-      return try await command(secret.name, code, variables: variables(of: secret, code))
+      let variables = secret.variables(in: environments, given: inputs).map { "\($0.name)=\($0.value)" }
+      return try await command(secret.name, code, variables: variables)
     case .prompt:
       guard let value = prompted[secret.id] ?? HandedSecrets.received.value(of: secret) else {
         throw SecretProblem(
@@ -52,16 +53,6 @@ package struct SecretReading: SecretReader {
             ? "enter it in the form; it is never stored" : "run reprise in a terminal, or declare the secret with from env or from file")
       }
       return value
-    }
-  }
-
-  /// `NAME=VALUE` for each input or parameter that the command mentions.
-  private func variables(of secret: SecretDeclaration, _ code: Code) -> [String] {
-    guard environments.indices.contains(secret.environment) else { return [] }
-    let words = code.text.split { !$0.isLetter && !$0.isNumber && $0 != "_" }
-    return Set(words).compactMap { word in
-      let value = environments[secret.environment].meanings[String(word)]?.value(given: inputs)
-      return value.map { "\(word)=\($0.environmentText)" }
     }
   }
 

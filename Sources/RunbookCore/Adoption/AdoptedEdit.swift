@@ -52,9 +52,23 @@ package struct AdoptedEdit {
     }.map(\.name)
   }
 
-  /// - Parameter step: its old path.
-  package func changesOnlyChecks(of step: StepPath) -> Bool {
-    after.changesOnlyChecks(of: renaming(step), from: step, in: before)
+  /// Whether the step, by its old path, does the same as before, apart from its checks and those of its rollback.
+  package func changesOnlyChecks(of path: StepPath) -> Bool {
+    keeps(path) { step in
+      (step.checks, step.builtInRollbackChecks) = ([], nil)
+      if case .code(let code, _) = step.rollback { step.rollback = .code(code, checks: []) }
+    }
+  }
+
+  /// Whether the step, by its old path, does the same as before once `blank` has removed what does not count.
+  func keeps(_ path: StepPath, apartFrom blank: (inout Step) -> Void) -> Bool {
+    guard var old = before.index.step(path), var new = after.index.step(renaming(path)) else {
+      return false
+    }
+    blank(&old)
+    blank(&new)
+    let (was, becomes) = StepFacets(before).of(old, and: new, in: StepFacets(after))
+    return (was.worded, was.raw) == (becomes.worded, becomes.raw)
   }
 
   /// The steps, by their old paths, that count as changed because a guard rests on a corrected input, and the skipped
@@ -63,7 +77,10 @@ package struct AdoptedEdit {
     guard before.rollbacks[Instance("")] == nil || !before.barrier().isEmpty else {
       return ([], [])
     }
-    let guards = DependentGuards(from: before.binding, to: after)
+    let changed = after.binding.inputs.filter {
+      before.binding.inputs[$0.key] ?? $0.value != $0.value
+    }
+    let guards = DependentGuards(of: Set(changed.keys), in: after)
     let skipped = before.leftOutScopes.filter { guards.phases.contains($0.path) }
     let open = skipped.isEmpty ? [] : skipped.subtracting(settledSkips)
     return (guards.steps.map(oldName(of:)), open.sorted { "\($0)" < "\($1)" })
@@ -183,23 +200,18 @@ package struct AdoptedEdit {
       || !Set(after.pool(of: new)).isSubset(of: old.group.map(before.pool) ?? [])
   }
 
-  /// Whether the step had a `where` that may now select other hosts.
+  /// Whether the step had a `where` that may now select other hosts: it is edited, or a column that it reads is.
   private func changesFilter(of path: StepPath) -> Bool {
-    editsFilter(of: path) || changesColumns(readBy: path, of: before.binding.hosts.map(\.name))
-  }
-
-  private func editsFilter(of path: StepPath) -> Bool {
     let old = oldName(of: path)
-    return before.index.step(old)?.condition != nil
-      && before.conditions(of: old) != after.conditions(of: path)
-  }
-
-  /// Whether the inventory says something else about one of the hosts, in a column that the step's `where` reads.
-  private func changesColumns(readBy path: StepPath, of hosts: [String]) -> Bool {
+    if before.index.step(old)?.condition != nil,
+      before.conditions(of: old) != after.conditions(of: path)
+    {
+      return true
+    }
     guard let read = after.index.step(path)?.condition?.hostVariables, !read.isEmpty else {
       return false
     }
-    return hosts.contains { host in
+    return before.binding.hosts.map(\.name).contains { host in
       let (old, new) = (before.hostVariables(of: host), after.hostVariables(of: host))
       return !old.isEmpty && !new.isEmpty && read.contains { old[$0] != new[$0] }
     }
@@ -335,13 +347,11 @@ extension RunState {
   /// The `when` and `where` of a step or phase, and the values of the inputs that they read.
   func conditions(of name: String) -> [Expression?]? {
     guard let node = index.node(named: name) else { return nil }
-    let (all, environment): ([Expression?], Int?) =
-      switch index[node].kind {
-      case .step(let step): ([step.when, step.condition], step.environment)
-      case .sequence(_, let when, let environment): ([when], environment)
-      case .parallel, .loop, .firstOf: ([], nil)
-      }
-    return withInputs(all, environment)
+    switch index[node].kind {
+    case .step(let step): return withInputs([step.when, step.condition], step.environment)
+    case .sequence(_, let when, let environment): return withInputs([when], environment)
+    case .parallel, .loop, .firstOf: return []
+    }
   }
 
   /// The same for the conditions that select a group during the run.
@@ -378,7 +388,7 @@ extension PlanIndex.Node {
   }
 
   /// The group of a step or a `rolling`.
-  fileprivate var group: GroupID? {
+  var group: GroupID? {
     if case .step(let step) = kind { step.group } else { loop?.group }
   }
 }

@@ -16,14 +16,21 @@ package struct AnswerReaders {
   package init(of question: TaskID, in state: RunState) {
     writers = [question.step]
     let index = state.index
-    let places = Dictionary(grouping: state.places(after: question), by: \.path)
+    let later = Stretch.reached(in: state).union(state.tasks.keys.map(\.instance)).filter {
+      $0.batch.starts(with: question.batch) && index.follows($0, question.instance)
+    }
+    let places = Dictionary(grouping: later, by: \.path)
     for node in index.nodes {
       let step = index.step(node.name)
-      let selects = isTainted(state.outputs(selecting: node))
-      let decides = selects || isTainted(state.outputs(inConditionsOf: node))
+      let selects = Reading(selectionOf: node, in: state).reads(outputsOf: writers)
+      let decides = selects || Reading(conditionsOf: node, in: state).reads(outputsOf: writers)
       // A question that shows the answer is repeated when its text changes.
       let reads = step.map { $0.question == nil && isTainted(state.outputs(usedBy: $0)) } ?? false
-      let tests = step.map { isTainted(state.outputs(testedBy: $0)) } ?? false
+      let tests =
+        step.map {
+          $0.isGuard && $0.askedValue == nil
+            && Reading($0.onlyGuards, in: state).reads(outputsOf: writers)
+        } ?? false
       guard decides || reads || tests else { continue }
       hasCondition = hasCondition || decides
       if decides || reads { writers.formUnion([node.name] + index.paths(in: node.id)) }
@@ -59,36 +66,5 @@ extension RunState {
         tasks[id].map { $0.outcome == nil && $0.confirmedBy == nil } == true
           && index.step(id.step)?.question != nil && !isTakenBack(id.instance)
       }
-  }
-
-  /// The steps and blocks after the question that the run has reached.
-  fileprivate func places(after question: TaskID) -> Set<Instance> {
-    let blocks = enteredScopes.union(leftOutScopes).union(iterations.keys)
-    return blocks.union(steps.keys).union(tasks.keys.map(\.instance)).filter {
-      $0.batch.starts(with: question.batch) && index.follows($0, question.instance)
-    }
-  }
-
-  /// What the checks of a guard read, in code or in expressions.
-  fileprivate func outputs(testedBy step: Step) -> Set<OutputReference> {
-    guard step.isGuard, step.askedValue == nil else { return [] }
-    let names = (step.requires + step.unless + step.checks).flatMap(\.names)
-    return outputs(named: Set(names), in: step.environment).union(outputs(usedBy: step.onlyGuards))
-  }
-
-  fileprivate func outputs(inConditionsOf node: PlanIndex.Node) -> Set<OutputReference> {
-    if case .step(let step) = node.kind {
-      return outputs(
-        named: Set([step.when, step.condition].flatMap { $0?.names ?? [] }), in: step.environment)
-    }
-    return node.when.map { outputs(named: Set($0.condition.names), in: $0.environment) } ?? []
-  }
-
-  /// The outputs that give a step or loop its hosts or items.
-  fileprivate func outputs(selecting node: PlanIndex.Node) -> Set<OutputReference> {
-    if case .step(let step) = node.kind { return Set(step.group.map(selectors) ?? []) }
-    guard let loop = node.loop else { return [] }
-    return outputs(named: Set(loop.items?.list.names ?? []), in: loop.environment).union(
-      loop.group.map(selectors) ?? [])
   }
 }

@@ -2,10 +2,11 @@
 package struct Facet: Hashable, Sendable {
   package var name: String
   package var text: String
+  /// Compared, but never shown.
+  private let hidden: String?
 
-  package init(_ name: String, _ text: String) {
-    self.name = name
-    self.text = text
+  package init(_ name: String, _ text: String, hiding hidden: String? = nil) {
+    (self.name, self.text, self.hidden) = (name, text, hidden)
   }
 }
 
@@ -16,7 +17,7 @@ struct StepFacets {
   let binding: Binding
   let index: PlanIndex
 
-  struct Behaviour: Equatable {
+  struct Behaviour {
     /// In the runbook's words, with the hosts and values that the step's names resolve to.
     var worded: [Facet]
     /// Complete, and shown for a difference that has no wording.
@@ -99,11 +100,11 @@ struct StepFacets {
     var facets = binding.inputs.sorted { $0.key < $1.key }.map {
       Facet("$" + $0, $1.environmentText)
     }
-    facets += plan.allSecrets.map { Facet("$" + $0.id, $0.source.text) }
+    facets += plan.allSecrets.map { Facet("$" + $0.id, $0.source.text, hiding: $0.source.command) }
     for table in plan.environments {
       facets.append(Facet("shell", table.shell))
       for (name, meaning) in table.meanings.sorted(by: { $0.key < $1.key }) {
-        facets.append(Facet("$" + name, text(of: meaning)))
+        facets.append(facet(name, meaning))
       }
     }
     return facets
@@ -177,7 +178,7 @@ struct StepFacets {
     for (name, meaning) in table.meanings.sorted(by: { $0.key < $1.key }) {
       let isRead = NameTable.forms(of: name).contains { words.contains($0) || reads.reads($0, evenWithFallback: true) }
       guard isRead || inScripts.contains(name) else { continue }
-      facets.append(Facet("$" + name, text(of: meaning)))
+      facets.append(facet(name, meaning))
       // The list has a line for each host of the steps that set the output.
       if case .output(let output) = meaning, output.isByHost, words.contains(name + "_by_host") {
         let groups = output.writers.compactMap { index.step($0)?.group }.map { text(of: $0) }
@@ -204,6 +205,11 @@ struct StepFacets {
     .flatMap { name, directory in directory.files.map { Facet("$\(name)/\($0.path)", $0.text) } }
   }
 
+  private func facet(_ name: String, _ meaning: NameTable.Meaning) -> Facet {
+    let secret = plan.secrets.first { meaning == .secret($0.id) }
+    return Facet("$" + name, text(of: meaning), hiding: secret?.source.command)
+  }
+
   private func text(of meaning: NameTable.Meaning) -> String {
     switch meaning {
     case .literal(let value): return value.environmentText
@@ -218,14 +224,8 @@ struct StepFacets {
 
   /// With the values that its command reads, since they choose the secret.
   private func text(ofSecret secret: SecretDeclaration) -> String {
-    guard case .command(let code) = secret.source, plan.environments.indices.contains(secret.environment)
-    else { return secret.source.text }
-    let meanings = plan.environments[secret.environment].meanings
-    let words = Set(code.text.utf8.split { !isWordByte($0) }.map { String(Substring($0)) })
-    let values = words.compactMap { name in
-      meanings[name]?.value(given: binding.inputs).map { ", \(name) = \($0.environmentText)" }
-    }
-    return secret.source.text + values.sorted().joined()
+    secret.source.text
+      + secret.variables(in: plan.environments, given: binding.inputs).map { ", \($0.name) = \($0.value)" }.joined()
   }
 
   /// The function names: every word before `()`.
@@ -240,12 +240,14 @@ struct StepFacets {
 }
 
 extension SecretDeclaration.Source {
+  fileprivate var command: String? { if case .command(let code) = self { code.text } else { nil } }
+
   /// Where the secret comes from, never its value.
   var text: String {
     switch self {
     case .environment(let variable): "secret from env " + variable
     case .file(let path, let key): "secret from file \(path) \(key ?? "")"
-    // Guests read differences, but not the service's configuration.
+    // Guests read differences, but not the service's configuration. The number only tells them two commands apart.
     case .command(let code) where !code.origin.file.hasSuffix(".runbook"):
       "secret from the configured command #" + String(code.text.utf8.reduce(UInt32(0)) { $0 &* 65599 &+ UInt32($1) } % 65521)
     case .command(let code): "secret from command " + code.text

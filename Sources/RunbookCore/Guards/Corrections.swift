@@ -9,8 +9,8 @@ struct Corrections {
   /// The values that a step or a decision reads.
   private struct Sources {
     /// When one of its inputs or files was last corrected.
-    var correctedAt: Int = 0
-    var writers: Set<StepPath> = []
+    let correctedAt: Int
+    let writers: Set<StepPath>
   }
 
   private let state: RunState
@@ -36,8 +36,7 @@ struct Corrections {
         endedAt[place] = max(endedAt[place] ?? 0, task.knownEdits)
       }
     }
-    let decided = state.enteredScopes.union(state.leftOutScopes).union(state.iterations.keys)
-      .union(state.steps.lazy.filter { $0.value.failure == nil }.map(\.key))
+    let decided = Stretch.reached(in: state).filter { state.steps[$0]?.failure == nil }
     visit(state.index.root, Dictionary(grouping: decided, by: \.path), isInherited: false)
   }
 
@@ -64,7 +63,7 @@ struct Corrections {
   private mutating func visit(_ id: Int, _ places: [String: [Instance]], isInherited: Bool) -> Bool
   {
     let node = state.index[id]
-    let read = sources(deciding: node)
+    let read = sources(Reading(deciding: node, in: state))
     deciders[id] = read
     let outdated = (places[node.name] ?? []).filter { place in
       isOutdated(read)
@@ -124,96 +123,35 @@ struct Corrections {
   }
 
   private func sources(of step: Step) -> Sources {
-    let table = state.plan.environments[step.environment]
-    let (reads, known) = (StepReads(step, table), Set(table.meanings.keys.flatMap(NameTable.forms)))
-    let names = known.filter(reads.mentions).union(reads.readByScripts(known, in: state.plan))
-      .union((step.requires + step.unless + step.checks).flatMap(\.names))
-    var read = Sources()
-    add(names, in: step.environment, to: &read)
-    for secret in state.plan.allSecrets
-    where names.contains(where: { table.meanings[$0] == .secret(secret.id) }) {
-      guard case .command(let code) = secret.source else { continue }
-      addInputs(readBy: code, in: secret.environment, to: &read)
-    }
-    for code in step.codes { addInputs(readBy: code, in: step.environment, to: &read) }
+    var reading = Reading(step, in: state)
+    // An older plan does not say which `shell` function reads which input, so all of them count.
+    let shell =
+      step.codes.contains(where: \.isShell) ? state.plan.environments[step.environment].shell : ""
+    let words = SecretFlow.words(of: (step.codes.map(\.text) + [shell]).joined(separator: "\n"))
+    reading.inputs.formUnion(Reading(words, in: step.environment, of: state).inputs)
     if !step.codes.isEmpty, !step.changesHost || !step.outputs.isEmpty || !step.requires.isEmpty {
       let own = state.index.node(of: step.path) ?? 0
-      read.writers.formUnion(changes.prefix { $0 < own }.map { state.index[$0].name })
+      reading.writers.formUnion(changes.prefix { $0 < own }.map { state.index[$0].name })
     }
     // Code on this machine may read any local file.
-    if step.group == nil, !step.codes.isEmpty {
-      let file = state.lastEdit { if case .file = $0 { true } else { false } }
-      read.correctedAt = max(read.correctedAt, file)
-    }
-    return read
+    return sources(reading, readsFiles: step.group == nil && !step.codes.isEmpty)
   }
 
-  /// An older plan does not say which `shell` function reads which input, so all of them count.
-  private func addInputs(readBy code: Code, in environment: Int, to read: inout Sources) {
-    let table = state.plan.environments[environment]
-    let words = SecretFlow.words(of: code.isShell ? table.shell + "\n" + code.text : code.text)
-    var all = Sources()
-    add(words, in: environment, to: &all)
-    read.correctedAt = max(read.correctedAt, all.correctedAt)
-  }
-
-  private func sources(deciding node: PlanIndex.Node) -> Sources {
-    var read = Sources()
-    if let (when, environment) = node.when { add(Set(when.names), in: environment, to: &read) }
-    if case .step(let step) = node.kind {
-      add(Set(step.condition?.names ?? []), in: step.environment, to: &read)
-      if let group = step.group { add(group, to: &read) }
-    }
-    if let loop = node.loop {
-      add(Set(loop.items?.list.names ?? []), in: loop.environment, to: &read)
-      if let group = loop.group { add(group, to: &read) }
-    }
-    return read
-  }
-
-  private func add(_ names: Set<String>, in environment: Int, to read: inout Sources) {
-    if names.isEmpty { return }
-    for (name, meaning) in state.plan.environments[environment].meanings
-    where !names.isDisjoint(with: NameTable.forms(of: name)) {
-      for piece in meaning.pieces {
-        switch piece {
-        case .input(let input):
-          let edit = state.lastEdit {
-            if case .inputs(let names, _) = $0 { names.contains(input) } else { false }
-          }
-          read.correctedAt = max(read.correctedAt, edit)
-        case .output(let output): read.writers.formUnion(output.writers)
-        case .group(let group): add(group, to: &read)
-        case .literal, .secret, .item, .joined: break
-        }
+  private func sources(_ reading: Reading, readsFiles: Bool = false) -> Sources {
+    let last = state.proposalEdits.lastIndex { edit in
+      switch edit {
+      case .inputs(let names, _): !reading.inputs.isDisjoint(with: names)
+      case .file: readsFiles
+      case .runbook, .hostLeftBehind: false
       }
     }
-  }
-
-  private func add(_ group: GroupID, to read: inout Sources) {
-    for declaration in state.lineage(of: group) {
-      read.writers.formUnion(declaration.selectors.flatMap(\.writers))
-      switch declaration.selection {
-      case .condition(let condition), .filtered(_, let condition, _, _):
-        // A column may have the name of the group itself.
-        let meanings = state.plan.environments[declaration.environment].meanings
-        let values = condition.names.filter {
-          meanings[$0]?.value(given: state.binding.inputs) != nil
-        }
-        add(Set(values), in: declaration.environment, to: &read)
-      case .names, .found: break
-      }
-    }
+    return Sources(correctedAt: last.map { $0 + 1 } ?? 0, writers: reading.writers)
   }
 }
 
 extension RunState {
   /// How many edits there have been up to the last one that has changed an input or a file.
-  var lastCorrection: Int { lastEdit { !$0.corrected.isEmpty } }
-
-  fileprivate func lastEdit(where isMeant: (ProposalEdit) -> Bool) -> Int {
-    proposalEdits.lastIndex(where: isMeant).map { $0 + 1 } ?? 0
-  }
+  var lastCorrection: Int { proposalEdits.lastIndex { !$0.corrected.isEmpty }.map { $0 + 1 } ?? 0 }
 }
 
 extension ProposalEdit {

@@ -18,23 +18,17 @@ struct DependentGuards {
   private var routes: [StepPath: Set<StepPath>] = [:]
 
   /// - Parameter state: any state with the new plan and binding.
-  init(from old: Binding, to state: RunState) {
-    let changed = state.binding.inputs.filter { old.inputs[$0.key] ?? $0.value != $0.value }
-    self.init(of: Set(changed.keys), in: state)
-  }
-
   init(of inputs: Set<String>, in state: RunState) {
     self.state = state
     self.inputs = inputs
     if inputs.isEmpty { return }
     var needed: Set<StepPath> = []
     for step in state.index.steps {
-      let whole = route(to: names(readBy: step), in: step.environment)?.union([step.path])
+      let whole = route(to: step)
       // An answer rests on the person who gave it, and a repeated `ask` repeats its readers.
       if !step.outputs.isEmpty, step.askedValue == nil { routes[step.path] = whole }
       if step.changesHost || step.question != nil {
-        needed.formUnion(
-          route(to: names(readBy: step.onlyGuards), in: step.environment)?.union([step.path]) ?? [])
+        needed.formUnion(route(to: step.onlyGuards) ?? [])
       } else if step.isGuard {
         needed.formUnion(whole ?? [])
       }
@@ -52,8 +46,8 @@ struct DependentGuards {
     for id in sequence(first: index.node(of: step.path) ?? index.root, next: { index[$0].parent })
       .dropFirst()
     {
-      guard !index.isAlternative(id), let (when, environment) = index[id].when,
-        let route = route(to: Set(when.names), in: environment)
+      guard !index.isAlternative(id),
+        let route = route(to: Reading(conditionsOf: index[id], in: state))
       else { continue }
       // Its changes must not start after the steps that follow it.
       if index.paths(in: id).contains(where: { index.step($0)?.changesHost == true }) { continue }
@@ -63,26 +57,17 @@ struct DependentGuards {
     return needed
   }
 
-  private func names(readBy step: Step) -> Set<String> {
-    let table = state.plan.environments[step.environment]
-    let (reads, known) = (StepReads(step, table), Set(table.meanings.keys.flatMap(NameTable.forms)))
-    return known.filter { reads.reads($0, evenWithFallback: true) }.union(
-      reads.readByScripts(known, in: state.plan)
-    )
-    .union((step.requires + step.unless + step.checks).flatMap(\.names))
-    .union([step.when, step.condition].flatMap { $0?.names ?? [] })
+  private func route(to step: Step) -> Set<StepPath>? {
+    var reading = Reading(step, in: state, isStrict: true)
+    let conditions = [step.when, step.condition].flatMap { $0?.names ?? [] }
+    reading += Reading(conditions, in: step.environment, of: state)
+    return route(to: reading)?.union([step.path])
   }
 
-  /// Nil if no corrected input reaches these names.
-  private func route(to names: Set<String>, in environment: Int) -> Set<StepPath>? {
-    let through = state.outputs(named: names, in: environment).flatMap(\.writers).compactMap {
-      routes[$0]
-    }
-    let isDirect = names.flatMap { state.plan.environments[environment].meanings[$0]?.pieces ?? [] }
-      .contains {
-        if case .input(let input) = $0 { inputs.contains(input) } else { false }
-      }
-    return isDirect || !through.isEmpty ? Set(through.joined()) : nil
+  /// Nil if no corrected input reaches it.
+  private func route(to reading: Reading) -> Set<StepPath>? {
+    let through = reading.writers.compactMap { routes[$0] }
+    return reading.inputs.isDisjoint(with: inputs) && through.isEmpty ? nil : Set(through.joined())
   }
 }
 

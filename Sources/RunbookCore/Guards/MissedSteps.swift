@@ -65,7 +65,7 @@ extension RunState {
 
   private func obstacles(to id: TaskID) -> [MissedStep] {
     missedSteps(before: id) + (DueQuestions(before: id, in: self)?.bypassed ?? [])
-      + [fileRecheck(of: id)].compactMap(\.self)
+      + [FileReaders(self).recheck(of: id)].compactMap(\.self)
   }
 
   private func missedSteps(before id: TaskID) -> [MissedStep] {

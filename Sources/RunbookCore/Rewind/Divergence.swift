@@ -71,7 +71,7 @@ package struct Divergence {
     }
     let path = renaming(step.path)
     let isGone = after.index.step(path) == nil || edit.moves(path)
-    let isEdited = edited.contains(step.path) && !doesTheSame(step, as: path)
+    let isEdited = edited.contains(step.path) && !doesTheSame(step.path)
     let isRerouted = route(to: step.path, before) != route(to: path, after)
     let hosts = hostsWithOtherColumns(for: step)
     return instances.filter { place in
@@ -92,18 +92,13 @@ package struct Divergence {
 
   // MARK: - Steps
 
-  private func doesTheSame(_ step: Step, as path: StepPath) -> Bool {
-    guard let new = after.index.step(path) else { return false }
-    func essence(_ step: Step) -> Step {
-      var step = step
+  private func doesTheSame(_ path: StepPath) -> Bool {
+    edit.keeps(path) { step in
       if step.pointOfNoReturn == nil { step.rollback = .notNeeded }
       (step.builtInRollbackChecks, step.outputsInRollback, step.undoneBy) = (nil, nil, nil)
       (step.retry, step.timeout, step.keepsNothing) = (nil, nil, nil)
       (step.rerunIfInterrupted, step.onFailure) = (false, .stop)
-      return step
     }
-    let (was, becomes) = StepFacets(before).of(essence(step), and: essence(new), in: .init(after))
-    return (was.worded, was.raw) == (becomes.worded, becomes.raw)
   }
 
   /// The conditions of the step and of the phases around it, with the inputs that they read.

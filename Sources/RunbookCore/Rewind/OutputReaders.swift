@@ -14,18 +14,16 @@ package struct OutputReaders {
     let index = state.index
     var writers = Set(rerun.map(\.step).filter { index.step($0)?.outputs.isEmpty == false })
     if writers.isEmpty { return }
-    func reads(_ outputs: Set<OutputReference>) -> Bool {
-      outputs.contains { !writers.isDisjoint(with: $0.writers) }
-    }
-    func outputs(of condition: Expression?, _ environment: Int) -> Set<OutputReference> {
-      state.outputs(named: Set(condition?.names ?? []), in: environment)
+    func isDecidedByThem(_ name: String) -> Bool {
+      index.node(named: name).map {
+        Reading(deciding: index[$0], in: state).reads(outputsOf: writers)
+      } == true
     }
     var readers: Set<StepPath> = []
     for step in index.steps where !step.changesHost && !step.canBeUndone && step.askedValue == nil {
-      let tested = Set((step.requires + step.unless + step.checks).flatMap(\.names))
-      guard
-        reads(state.outputs(usedBy: step).union(state.outputs(named: tested, in: step.environment)))
-      else { continue }
+      guard Reading(step, in: state).reads(outputsOf: writers) || isDecidedByThem(step.path) else {
+        continue
+      }
       readers.insert(step.path)
       writers.insert(step.path)
     }
@@ -33,11 +31,7 @@ package struct OutputReaders {
     tasks = later.tasks(in: state).filter {
       readers.contains($0.id.step) && $0.hasSucceeded && !state.isUndone($0.id)
     }.map(\.id)
-    skips = later.skips(in: state).filter { place in
-      guard let node = index.node(named: place.path).map({ index[$0] }) else { return false }
-      if case .step(let step) = node.kind { return reads(state.outputs(usedBy: step)) }
-      return node.when.map { reads(outputs(of: $0.condition, $0.environment)) } ?? false
-    }
+    skips = later.skips(in: state).filter { isDecidedByThem($0.path) }
   }
 }
 

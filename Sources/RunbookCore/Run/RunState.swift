@@ -80,7 +80,7 @@ package struct RunState: Sendable {
       parts.owner.apply(fact)
     case .filesRead(let checksums, let reading):
       let isBuilding = isActingOnThisMachine
-      let doubted = parts.proposalLedger.wasUnwatched ? approvedFilesOfNoLocalAction(among: checksums.keys) : []
+      let doubted = parts.proposalLedger.wasUnwatched ? FileReaders(self).approvedFilesOfNoLocalAction(among: checksums.keys) : []
       let changed = parts.proposalLedger.read(checksums, reading, isBuilding: isBuilding, doubted: doubted)
       parts.owner.foundChanged(changed)
       parts.owner.apply(fact)

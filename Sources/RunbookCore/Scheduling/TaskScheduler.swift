@@ -67,7 +67,7 @@ struct TaskScheduler {
       let failure = pass.absentValues(of: id).failure(ofQuestionIn: step)
       return failure.map { pass.end(id, .failed($0)) } ?? takeAnswer(id, &pass)
     }
-    if pass.state.isRecheckWaived(id) {
+    if FileReaders(pass.state).isRecheckWaived(id) {
       guard step.question != nil else { return pass.end(id, .accepted(by: pass.state.owner.name)) }
       pass.record(.approvalLapsed(id))
       return .active

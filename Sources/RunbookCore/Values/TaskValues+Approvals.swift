@@ -26,7 +26,7 @@ extension TaskValues {
   }
 
   private var fileChecks: ValueStatus.Staleness? {
-    let outdated = state.outdatedFileChecks(before: id)
+    let outdated = FileReaders(state).outdatedChecks(before: id)
     if let restless = outdated.first(where: { $0.attempts.count > 20 }) {
       return .decision("a file keeps changing after `\(restless.id.step)` has checked it")
     }
