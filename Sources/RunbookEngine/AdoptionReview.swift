@@ -42,7 +42,7 @@ package struct AdoptionReview: Sendable {
   package init(
     _ state: RunState, plan: Plan, binding: Binding, sources: [String: String],
     inventory: String? = nil, rerun: [TaskName], accepted: [TaskName], without: [String] = [],
-    by person: String
+    like other: AdoptionReview? = nil, by person: String
   ) {
     let state = state.assuming(
       state.abandoning(without, by: person) + state.scopesToReopen.map(Event.scopeReopened))
@@ -57,7 +57,9 @@ package struct AdoptionReview: Sendable {
     binding.hosts += state.binding.hosts.filter { host in
       met.contains(host.name) && binding.host(host.name) == nil
     }
-    difference = PlanDifference(from: state.plan, state.binding, to: plan, binding)
+    difference =
+      (other?.adoption.binding == binding ? other?.difference : nil)
+      ?? PlanDifference(from: state.plan, state.binding, to: plan, binding)
     adoption = Adoption(
       plan: plan, binding: binding, sources: sources, inventory: inventory, by: person)
     adoption.renamed = Dictionary(difference.renamed.map { ($0.old, $0.new) }) { $1 }
@@ -179,10 +181,12 @@ package struct AdoptionReview: Sendable {
   private mutating func judge(_ step: StepPath, isGone: Bool, isEdited: Bool = true) {
     var open: [TaskID] = []
     var isKept = !isEdited && state.index.step(step)?.changesHost == true
+    let isRequiring = isKept && state.index.step(step)?.requires.isEmpty == false
+    let edit = edit
     let removed = edit.removedHosts.subtracting(adoption.binding.groups.values.joined())
     let tasks = state.tasks.values.filter { $0.id.step == step }
       .sorted { $0.id.description < $1.id.description }
-    let changesOnlyChecks = edit.changesOnlyChecks(of: step)
+    lazy var changesOnlyChecks = edit.changesOnlyChecks(of: step)
     // During a rollback, a step that stays is accepted by default, unless it guards a corrected input.
     let isAtIssue = guardSteps.contains(step) || !state.rollbacks.isEmpty && tasks.contains { startsAgain($0.id) }
     let takenBack = Set(tasks.filter { state.isUndone($0.id) }.map(\.id.instance)).filter { !isAtIssue || state.isTakenBack($0) }
@@ -191,7 +195,12 @@ package struct AdoptionReview: Sendable {
       let renamed = StepRenaming(names: adoption.renamed)(task.id)
       let isTakenBack = takenBack.contains(task.id.instance)
       switch outlasting.contains(task.id) ? .ran : standing(task, isGone: isGone, isTakenBack: isTakenBack) {
-      case .underway where !isEdited, .polling where !isEdited, .inDoubt where !isEdited: isKept = true
+      // Its `require` has held for the old value only, like that of a finished action. A doubt has its own decision.
+      case .underway where !isEdited, .polling where !isEdited, .inDoubt where !isEdited:
+        isKept = true
+        if isRequiring, task.undo == .none, !state.unsettled.contains(task.id), !isNamed(task.id, isGone: true) {
+          open.append(task.id)
+        }
       case .polling where task.isAskingUndo:
         if changesOnlyChecks { isKept = true } else { problems.append(.underway(task.id)) }
       case .polling:

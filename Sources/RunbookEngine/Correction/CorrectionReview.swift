@@ -1,0 +1,168 @@
+import RunbookCore
+
+/// Decides how a run takes a correction: it rewinds to the first place that differs, or keeps what is finished.
+///
+/// A rewind that undoes or repeats a change happens only if the operator asks for it.
+package struct CorrectionReview: Sendable {
+  package struct Wish: Sendable {
+    package var rerun: [TaskName]
+    package var accepted: [TaskName]
+    package var without: [String]
+    package var rewinds: Bool
+    /// The step to go back to, even if it has not changed.
+    package var target: TaskName?
+
+    package init(
+      rerun: [TaskName] = [], accepted: [TaskName] = [], without: [String] = [],
+      rewinds: Bool = false, target: TaskName? = nil
+    ) {
+      (self.rerun, self.accepted, self.without) = (rerun, accepted, without)
+      (self.rewinds, self.target) = (rewinds, target)
+    }
+
+    var asksForRewind: Bool { rewinds || target != nil }
+  }
+
+  /// Why a run can't rewind as asked.
+  package enum Refusal: Error, Hashable, Sendable {
+    case notReached(TaskName)
+    case ambiguous(TaskName, steps: [StepPath])
+    case pointOfNoReturn(StepPath)
+    case isRollingBack
+  }
+
+  package private(set) var offer: CorrectionOffer
+  /// What the edit changes; empty without one.
+  package let difference: PlanDifference
+  /// Of the edit, for the run as it is or as its rewind leaves it. Nil without an edit.
+  package private(set) var adoption: AdoptionReview?
+  /// Nil if the run keeps what is finished.
+  package private(set) var rewind: Rewind?
+  package private(set) var refusal: Refusal?
+  /// The `--rerun` and `--accept` arguments that have decided something here.
+  package private(set) var used: Set<TaskName> = []
+  /// What the operator has yet to name, if the run is to keep what is finished.
+  package private(set) var unnamed: [AdoptionReview.Undecided] = []
+  /// Where the results begin that are kept although they predate the correction.
+  private(set) var outdated: [Instance] = []
+  /// The run's runbook with the edited code of what has failed in its rewind.
+  private(set) var repair: Adoption?
+  private var isDecided: Bool = true
+
+  private let wish: Wish
+  private let person: String
+  private var state: RunState { offer.state }
+
+  package var problems: [AdoptionProblem] { adoption?.problems ?? [] }
+  package var isSettled: Bool { isDecided && refusal == nil && adoption?.isSettled != false }
+  /// Whether a resume would do the same without it.
+  package var isEmpty: Bool { rewind == nil && difference.isEmpty && offer.changedFiles.isEmpty }
+
+  /// - Parameter edit: the runbook as it is now; nil if the run keeps its own.
+  package init(
+    _ given: RunState, adopting edit: Adoption?, changedFiles: [UploadedFile] = [], wish: Wish,
+    by person: String
+  ) {
+    (self.wish, self.person) = (wish, person)
+    let due = given.corrections.awaitsAdoption ? given.corrections.pendingAdoption : nil
+    let state = given.assuming(
+      (due.map { [Event.adopted($0)] } ?? []) + given.abandoning(wish.without, by: person)
+        + given.scopesToReopen.map(Event.scopeReopened))
+    offer = CorrectionOffer(state)
+    offer.changedFiles = changedFiles
+    let review = (edit ?? state.corrections.pendingAdoption).map {
+      AdoptionReview(state, $0, rerun: wish.rerun, accepted: wish.accepted)
+    }
+    difference =
+      review?.difference
+      ?? PlanDifference(from: state.plan, state.binding, to: state.plan, state.binding)
+    let divergence = review.flatMap {
+      $0.difference.isEmpty ? nil : Divergence(of: state, from: $0.adoption, $0.difference)
+    }
+    let uploads = changedFiles.flatMap(\.tasks)
+    choose(
+      review, places: Set(uploads.map(\.instance)).union(divergence?.places ?? []),
+      uploads: uploads,
+      guards: divergence?.outdatedGuards ?? [])
+  }
+
+  /// What `--seen` must say.
+  package func mark(of edit: String) -> String {
+    rewind == nil ? edit : offer.rewindMark(editMark: edit)
+  }
+
+  private mutating func choose(
+    _ review: AdoptionReview?, places: Set<Instance>, uploads: [TaskID], guards: [TaskID]
+  ) {
+    let underway = state.corrections.rewind
+    let mustRewind = wish.asksForRewind || underway != nil
+    let plan = possiblePlan(to: Array(places) + (underway?.places ?? []), isAsked: mustRewind)
+    // A resume does the same, without the words.
+    let isNeedless =
+      plan.map { $0.undone.isEmpty && $0.dropsNoResult } == true && review?.isSettled == true
+    let rewinding =
+      isNeedless && !mustRewind
+      ? nil : plan.map { RewindChoice($0, review, wish, in: state, by: person) }
+    if let rewinding { (offer.rewinding, offer.rewindWords) = (rewinding.offer, rewinding.words) }
+    let isNamed =
+      review?.used.isEmpty == false
+      || !(wish.rerun + wish.accepted).meaning(uploads + guards, in: state).isEmpty
+    offer.isAutomatic =
+      !mustRewind && !isNamed && plan?.isHarmless == true && offer.rewinding != nil
+    if let rewinding, mustRewind || offer.isAutomatic {
+      (rewind, adoption, used) = (rewinding.rewind, rewinding.review, rewinding.used)
+      if offer.isAutomatic { unnamed = review?.undecided ?? [] }
+      // `--adopt` alone may replace the edit that a rewind is for, but not take it further back.
+      let isCovered = underway.map { Set($0.places) == Set(rewinding.rewind.places) } ?? true
+      isDecided = rewinding.isDecided && (wish.asksForRewind || isCovered)
+      repair = review.flatMap { RewindRepair(of: state, from: $0.adoption).adoption(by: person) }
+    } else if let review {
+      let unkept = uploads.filter { !state.corrections.outdatedTasks.contains($0) }
+      let keeping = KeepChoice(review, from: places, naming: unkept + guards, wish, in: state)
+      (adoption, used, unnamed) = (review, keeping.used, keeping.unnamed)
+      (outdated, isDecided, offer.keeping) = (keeping.outdated, keeping.isDecided, keeping.offer)
+    }
+  }
+
+  private mutating func possiblePlan(to differing: [Instance], isAsked: Bool) -> RewindPlan? {
+    var places = differing
+    do {
+      if let name = wish.target { places += try RewindChoice.places(named: name, in: state) }
+    } catch {
+      refusal = error
+    }
+    if places.isEmpty { return nil }
+    guard state.rollbacks[Instance("")] == nil else {
+      if isAsked { refusal = .isRollingBack }
+      return nil
+    }
+    let plan = RewindPlan(to: places, in: state)
+    guard let point = plan.barrier else { return plan }
+    offer.barrier = point
+    if isAsked { refusal = .pointOfNoReturn(point.path) }
+    return nil
+  }
+}
+
+extension [TaskName] {
+  /// Those that name one of the tasks.
+  func meaning(_ ids: [TaskID], in state: RunState) -> [TaskName] {
+    if isEmpty { return [] }
+    let steps = state.stepNames
+    return filter { name in ids.contains { name.means($0, among: steps) } }
+  }
+}
+
+extension AdoptionReview {
+  /// - Parameter other: an earlier review of the same edit, whose comparison of the plans need not be repeated.
+  init(
+    _ state: RunState, _ edit: Adoption, rerun: [TaskName] = [], accepted: [TaskName] = [],
+    like other: AdoptionReview? = nil
+  ) {
+    self.init(
+      state, plan: edit.plan, binding: edit.binding, sources: edit.sources,
+      inventory: edit.inventory,
+      rerun: rerun, accepted: accepted, like: other, by: edit.by)
+    note(edit.provenance)
+  }
+}

@@ -1,0 +1,82 @@
+import RunbookCore
+
+/// Keeping what is finished: every finished step that differs must be named, and so must every guard that a fresh run
+/// might meet and this one would not.
+struct KeepChoice {
+  /// Where the results begin that are kept although they predate the correction.
+  private(set) var outdated: [Instance] = []
+  /// The arguments that name all that must be; nil if the edit contradicts what is finished.
+  private(set) var offer: CorrectionOffer.Keeping?
+  let used: Set<TaskName>
+  let unnamed: [AdoptionReview.Undecided]
+  /// Whether all is named that the review of the edit does not know of.
+  let isDecided: Bool
+
+  /// - Parameter others: the tasks that differ by their files or columns, which that review does not see.
+  init(
+    _ review: AdoptionReview, from places: Set<Instance>, naming others: [TaskID],
+    _ wish: CorrectionReview.Wish, in state: RunState
+  ) {
+    // A corrected check that is still to pass leaves nothing behind.
+    let pending = Set((review.rechecked + review.retriedChecks).map(\.instance)).filter { place in
+      !state.tasks.values.contains { $0.id.instance == place && $0.hasSucceeded }
+    }
+    if state.rollbacks[Instance("")] == nil {
+      outdated = Stretch(from: places.subtracting(pending), in: state.index).starts
+    }
+    let needed = (others + Self.bypassedGuards(review, places, wish.rerun, state)).withoutRepeats
+    let open = needed.filter { id in
+      ((state.tasks.contains(id) ? wish.rerun : []) + wish.accepted).meaning([id], in: state)
+        .isEmpty
+    }
+    (used, isDecided) = (review.used.union(wish.accepted.meaning(needed, in: state)), open.isEmpty)
+    unnamed =
+      review.undecided
+      + open.map(\.step).withoutRepeats.filter { step in
+        !review.undecided.contains { $0.step == step }
+      }
+      .map { step in .init(step: step, tasks: open.filter { $0.step == step }, isGone: true) }
+    offer = completing(wish, review, state)
+  }
+
+  private func completing(
+    _ wish: CorrectionReview.Wish, _ review: AdoptionReview, _ state: RunState
+  )
+    -> CorrectionOffer.Keeping?
+  {
+    let (again, stays) = (wish.rerun.map(\.description), wish.accepted.map(\.description))
+    let gone = unnamed.filter(\.isGone).map(\.step)
+    let others = unnamed.filter { !$0.isGone }.map(\.step)
+    // A step that has gained an output can't be accepted.
+    let ways = [(again, stays + others + gone), (again + others, stays + gone)]
+    let complete = ways.first { rerun, accepted in
+      unnamed.isEmpty
+        ? review.isSettled
+        : AdoptionReview(
+          state, review.adoption, rerun: rerun.map { TaskName($0) },
+          accepted: accepted.map { TaskName($0) }, like: review
+        ).isSettled
+    }
+    return complete.map { .init(rerun: $0.withoutRepeats, accepted: $1.withoutRepeats) }
+  }
+
+  /// The skipped places with a question or requirement. `DueQuestions` looks after those with named approvers.
+  private static func bypassedGuards(
+    _ review: AdoptionReview, _ places: Set<Instance>, _ rerun: [TaskName], _ state: RunState
+  ) -> [TaskID] {
+    let again = state.tasks.keys.filter { !rerun.meaning([$0], in: state).isEmpty }
+    let guarded = places.union(OutputReaders(of: again, in: state).skips).filter { place in
+      (state.leftOutScopes.contains(place) || state.steps[place]?.isLeftOut == true)
+        && state.index.guards(in: place).contains {
+          $0.answerers == nil && ($0.question != nil || !$0.requires.isEmpty)
+        }
+        && !review.reopenedPhases.contains(place)
+    }
+    if guarded.isEmpty || state.rollbacks[Instance("")] != nil { return [] }
+    let edited = state.assuming([.adopted(review.adoption)])
+    return guarded.filter {
+      edited.leftOutScopes.contains($0) || edited.steps[$0]?.isLeftOut == true
+    }
+    .map { TaskID($0.path, batch: $0.batch) }.sorted { $0.description < $1.description }
+  }
+}
