@@ -32,6 +32,31 @@ struct QuestionTests {
     #expect(length.trimmingCharacters(in: .whitespacesAndNewlines) == "15")
   }
 
+  @Test(.timeLimit(.minutes(1)))
+  func aSecretIsTypedOnceForARewindAndWhatFollows() async throws {
+    let place = try Workplace()
+    let notes = place.directory + "/notes"
+    try place.writeRunbook(
+      "ask",
+      """
+        input version = "v2"
+        secret token from prompt
+        step use {
+          run `echo "$version $token" >> \(notes)`
+          rollback `echo "-$version $token" >> \(notes)`
+        }
+        step gate { check version == "v3" }
+      """)
+    let first = try TypedTerminal("$reprise run ask", in: place)
+    try await first.answer("token: ", "first-secret\r")
+    #expect(try await first.wait().status == 1)
+    let second = try TypedTerminal("$reprise resume --rewind --input version=v3 --yes", in: place)
+    try await second.answer("token: ", "second-secret\r")
+    #expect(try await second.wait().status == 0)
+    let written = try String(contentsOfFile: notes, encoding: .utf8)
+    #expect(written == "v2 first-secret\n-v2 second-secret\nv3 second-secret\n")
+  }
+
   @Test(.timeLimit(.minutes(1)), arguments: ["\u{4}", "\u{3}", "\r"])
   func aSecretThatIsNotTypedEndsTheCommandBeforeAnythingRan(_ typed: String) async throws {
     let place = try Workplace()

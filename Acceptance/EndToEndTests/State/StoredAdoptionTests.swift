@@ -16,26 +16,9 @@ struct StoredAdoptionTests {
   private func load(_ journal: String, in place: Workplace) async throws -> (String) async throws ->
     (status: Int, text: String)
   {
-    let tests = Repository.endToEndTests
-    let fixture = "\(tests)/Fixtures/stored/changed/\(journal)"
-    var (state, load) = ("state", "mkdir state && cp '\(fixture)' state/reprise.sqlite")
-    if journal.hasSuffix(".pgsql") {
-      state = try PostgresServer.shared.database("changed\(UInt32.random(in: 0 ... .max))")
-      load = "psql -Xq -v ON_ERROR_STOP=1 -f '\(fixture)' \(state)"
-    }
-    let loaded = try await place.shell(
-      "rm -rf \(Self.directory) && mkdir \(Self.directory) && " + load)
-    try #require(loaded.status == 0, "\(loaded.text)")
-    let reprise = { [state] (words: String) in
-      try await place.shell("\"$reprise\" \(words) --state '\(state)' </dev/null 2>&1")
-    }
-    // The supervisor's directory on this machine, as the run left it.
-    let events = try await reprise("history work --events --json").text
-    let run = try #require(events.firstMatch(of: #/"run":"([^"]+)"/#)).1
-    let id = try #require(events.matches(of: #/"directoryID":"([^"]+)"/#).last).1
-    let local = "${XDG_STATE_HOME:-$HOME/.local/state}/reprise/\(run)/local"
-    _ = try await place.shell("mkdir -p \(local) && echo \(id). > \(local)/id")
-    return reprise
+    try #require(
+      try await place.shell("rm -rf \(Self.directory) && mkdir \(Self.directory)").status == 0)
+    return try await StoredJournal("changed/" + journal, run: "work", in: place).reprise
   }
 
   private func takeLog() -> String? {
