@@ -212,7 +212,12 @@ struct CorrectedRunTests {
         if case .probeAnswered = $0 { true } else { false }
       })
     #expect(try await run.review(text(900)).problems == [.underway(TaskID("size"))])
+    world.answer("size", "900")
+    let rewind = try await run.correction(text(900), hosts: 3, rewinds: true)
+    #expect(try await run.resume(rewind) == .stopped(.waitingForPerson))
     #expect(payments(of: 900) == [])
+    #expect(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.succeeded))
+    #expect(payments(of: 900).count == 3)
   }
 
   @Test func theBatchesAroundAChangeMayLackTheHostThatAsks() async throws {

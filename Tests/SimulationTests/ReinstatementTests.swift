@@ -73,6 +73,33 @@ struct ReinstatementTests {
     #expect(Array(world.log.dropFirst(2)) == actions.map { $0 + "@db1" })
   }
 
+  @Test(arguments: ["on failure rollback", ""])
+  func aDrainWhoseRollbackHasFailedIsMadeAgain(policy: String) async throws {
+    let run = try world.simulate(
+      """
+      \(policy)
+      step drain on db { run `drain` rollback at end `-drain` }
+      step start on db { run `start` rollback `-start` }
+      """, hosts: 1)
+    world.fail("-drain@db1")
+    _ = try await run.drive()
+    world.fail()
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    let actions = ["drain", "start", "-drain", "drain", "-start", "-drain"]
+    #expect(Array(world.log.prefix(6)) == actions.map { $0 + "@db1" })
+  }
+
+  @Test func soItIsBeforeARerun() async throws {
+    let run = try world.simulate(Self.body, hosts: 1)
+    world.fail("-drain@db1")
+    _ = try await run.drive()
+    world.fail()
+    let actions = try await world.actions { () async throws in
+      #expect(try await run.resume(rerun: ["switch"]) == .ended(.succeeded))
+    }
+    #expect(actions == ["drain", "stop", "slow switch", "-stop", "-drain"].map { $0 + "@db1" })
+  }
+
   @Test func aPhaseToo() async throws {
     let run = try await finished("phase p { \(Self.body) }", hosts: 1)
     #expect(try await world.actions { _ = try await run.rollBack() } == undoing("db1"))

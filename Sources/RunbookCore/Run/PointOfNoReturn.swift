@@ -14,8 +14,22 @@ extension RunState {
 
   /// The crossed points of no return, inside the scope or after it, that limit its rollback. They are
   /// in reading order; for a step in a loop, only the last iteration is listed.
+  ///
+  /// A point protects what it may rest on, so not an earlier scope that a correction has opened afterwards.
   package func barrier(for scope: Instance = Instance("")) -> [Instance] {
-    crossedPoints { index.encloses(scope, $0) || index.follows($0, scope) }
+    crossedPoints { point in
+      if index.encloses(scope, point) { return true }
+      guard index.follows(point, scope) else { return false }
+      let all = tasks.values.filter {
+        $0.id.instance == point || index.encloses(scope, $0.id.instance)
+      }
+      let (before, own) = (
+        all.prefix { $0.id.instance == point }, all.drop { $0.id.instance == point }
+      )
+      let crossedAt = before.map { $0.endOrder ?? .max }.max() ?? .max
+      return crossedAt == .max
+        || own.contains { $0.id.instance == point || $0.endOrder ?? .max < crossedAt }
+    }
   }
 
   func crossedPoints(where isRelevant: (Instance) -> Bool) -> [Instance] {

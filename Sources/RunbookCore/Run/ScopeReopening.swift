@@ -19,7 +19,7 @@ struct ScopeReopening {
     let dropped = state.rollbacks.filter { place, rollback in
       isReset(place)
         || index.encloses(scope, place) && rollback != .succeeded
-          && !state.barrier(for: place).isEmpty
+          && !state.crossedPoints { index.encloses(place, $0) || index.follows($0, place) }.isEmpty
     }
     rollbacks = Set(dropped.keys)
     let remaining = Set(state.rollbacks.keys).subtracting(rollbacks)

@@ -95,7 +95,7 @@ enum AttemptStarter {
     if pass.state.reinstated.contains(id) { return false }
     let changes = pass.state.temporaryChanges(around: id)
     if Reinstatement.finishTakingBack(changes, &pass) == .active { return true }
-    for change in changes where pass.state.tasks[change]?.isUndoneWell ?? false {
+    for change in changes where Reinstatement.isTakenBack(change, pass.state) {
       pass.reopen(change)
     }
     return changes.contains(where: pass.reopened.contains)

@@ -26,7 +26,8 @@ struct LoopScheduler {
     let mayFail = pass.state.mayFail(in: instance) ?? 0
     // An adoption may reopen earlier batches. The one that is underway comes first: its hosts may be out of service.
     if loop.group != nil, pass.state.cache.cursors[instance] == nil,
-      let scope = lastActiveBatch(pass.state), mayFail == 0 || !hasFailed(scope, pass.state),
+      let scope = lastActiveBatch(pass.state), !wasLeft(scope, pass.state),
+      mayFail == 0 || !hasFailed(scope, pass.state),
       case let progress = body(scope, mayStart, &pass), progress != .ended,
       progress != .failed || mayFail == 0
     {
@@ -83,6 +84,21 @@ struct LoopScheduler {
         .filter { !kept.contains($0) || state.steps[$0.instance] != nil }
         .compactMap { state.tasks[$0]?.attempts.last?.ordinal }.max().map { (scope, $0) }
     }.max { $0.attempt < $1.attempt }?.scope
+  }
+
+  /// Whether the run had finished the batch and gone on, and has repeated none of its steps halfway.
+  private func wasLeft(_ scope: Instance, _ state: RunState) -> Bool {
+    let tasks = state.tasks(in: node.id, scope).compactMap { state.tasks[$0] }
+    let waiting = tasks.filter { !$0.hasSucceeded }
+    guard
+      waiting.allSatisfy({
+        $0.phase == .toCome && $0.endOrder != nil && $0.attemptsBeforeRerun == $0.attempts.count
+      }),
+      let newest = tasks.max(by: { $0.endOrder ?? 0 < $1.endOrder ?? 0 })?.id.instance
+    else { return false }
+    return !waiting.contains { state.index.follows($0.id.instance, newest) }
+      && !state.owedAtEnd.contains { $0.batch.starts(with: scope.batch) }
+      && state.tasks.keys.contains { state.index.follows($0.instance, scope) }
   }
 
   /// Whether a task of the batch has failed, even if a resume has reopened it.

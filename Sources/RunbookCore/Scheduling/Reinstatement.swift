@@ -41,10 +41,16 @@ struct Reinstatement {
   }
 
   private func isDue(_ id: TaskID, _ state: RunState) -> Bool {
-    guard let task = state.tasks[id], task.isUndoneWell, task.rollbackSkippedBy == nil else {
-      return false
-    }
-    return undoing == .rewind || undoing.covers(id, in: state)
+    state.tasks[id]?.rollbackSkippedBy == nil && Self.isTakenBack(id, state)
+      && (undoing == .rewind || undoing.covers(id, in: state))
+  }
+
+  /// A rollback that has failed may have taken effect, so the change counts as gone.
+  static func isTakenBack(_ id: TaskID, _ state: RunState) -> Bool {
+    guard let task = state.tasks[id], !task.isBeingUndone else { return false }
+    if task.isUndoneWell { return true }
+    return task.hasSucceeded
+      && task.attempts.last.flatMap { state.attempts[$0] }?.attempt.purpose == .rollback
   }
 
   /// A rewind that ends inside a block leaves its temporary changes in place: the run goes on from there.
@@ -118,7 +124,7 @@ extension RunState {
   package func reinstatements(toUndo ids: [TaskID]) -> [TaskID] {
     guard index.hasTemporaryChanges else { return [] }
     return ids.flatMap { temporaryChanges(around: $0, isUndoing: true) }.withoutRepeats.filter {
-      tasks[$0].map { $0.isUndoneWell && $0.rollbackSkippedBy == nil } == true
+      tasks[$0]?.rollbackSkippedBy == nil && Reinstatement.isTakenBack($0, self)
     }
   }
 }

@@ -191,8 +191,12 @@ package struct ClosingText {
     case .blackout(let blackout):
       return failures + owed + alternatives + last("stopped", ": \(blackout.reason). To continue when it is open:  ")
     case .detached where situation.next.main == .resumeOnAllHosts:
-      return failures + owed
-        + last("stopped", ". Still pending: \(Words.list(state.deferredHosts)). To continue on those hosts:  ")
+      let hosts = Words.list(state.deferredHosts)
+      let lead =
+        state.corrections.rewind == nil
+        ? ". Still pending: \(hosts). To continue on those hosts:  "
+        : ": its rewind waits for \(hosts), which --limit leaves out. To rewind on all hosts:  "
+      return failures + owed + last("stopped", lead)
     case .detached:
       let running = state.inFlight.count
       let words = running == 0 ? "" : "; \(Words.count(running, "action")) still running"

@@ -37,9 +37,13 @@ package struct TaskFailure: Sendable {
     let failed = Dictionary(
       grouping: state.tasks { $0.hasFailed || $0.isUndoneBadly }, by: \.id.step)
     if failed.isEmpty { return [] }
+    // The failure that a rewind is correcting would only hide what stops the rewind.
+    let stretch = state.corrections.stretch(in: state.index)
     return (state.index.steps + state.removedSteps).flatMap { step in
       (failed[step.path] ?? []).sorted { $0.id.description < $1.id.description }.flatMap { task in
-        [false, true].compactMap {
+        let isCorrected =
+          stretch?.contains(task.id.instance) == true && !state.reinstated.contains(task.id)
+        return (isCorrected ? [true] : [false, true]).compactMap {
           TaskFailure(task, step, isRollback: $0, state, evidence, hasResult: hasResult)
         }
       }

@@ -49,7 +49,15 @@ package struct RunInput: Hashable, Sendable {
       }
       lines[lines.count - 1].append(item)
     }
-    return lines
+    guard let next = state.corrections.pendingAdoption else { return lines }
+    let known = Set(all(of: state).map(\.assignment))
+    let corrected = all(of: next.plan, next.binding).map(\.assignment).filter {
+      !known.contains($0)
+    }
+    if corrected.isEmpty { return lines }
+    var line = Line("After the rewind: ", .quiet)
+    line.append(corrected.joined(separator: "  "), .strong)
+    return lines + [line]
   }
 }
 

@@ -1,0 +1,137 @@
+import RunbookTestSupport
+import Testing
+
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
+@testable import RunbookReport
+
+@Suite("A run that keeps what is finished passes no guard unnamed, and can be finished")
+struct KeptCorrectionTests {
+  private static let gate = "step gate { check `open` }"
+  private let world = ChangingWorld()
+
+  private func stopped(_ body: String, hosts: Int = 2) async throws -> Simulation {
+    let run = try world.simulate(body, hosts: hosts)
+    world.fail("open@local")
+    try #require(try await run.drive() == .ended(.failed))
+    world.fail()
+    return run
+  }
+
+  @Test(arguments: [
+    #"for x in ["a"] { phase big when rows > 100 { step cap { require `permit` } } }"#,
+    "phase big when rows > 100 { step cap { require `permit` } step b { run `b` rollback `-b` } }",
+    """
+    first of { phase big when rows > 100 { step cap { require `permit` } }
+      phase small { step b { run `b` rollback `-b` } } }
+    """,
+  ])
+  func aSkippedGuardIsAskedOrNamed(shape: String) async throws {
+    func text(_ amount: Int) -> String {
+      """
+      input amount = \(amount) step count { output rows: int from `count $amount` }
+      \(shape) step a { run `a` rollback `-a` } \(Self.gate)
+      step pay { run `pay $amount` rollback `-pay` }
+      """
+    }
+    for amount in [5, 900] { world.answer("count \(amount)", "\(amount)") }
+    let run = try await stopped(text(5))
+    world.fail("permit@local")
+    let review = try await run.correction(text(900), rerun: ["count"])
+    if review.isSettled {
+      #expect(try await run.resume(review, rerun: ["count"]) == .ended(.failed))
+      #expect(world.probes.last == "permit@local")
+    } else {
+      #expect(review.offer.keeping?.accepted == ["big"])
+    }
+    #expect(!world.log.contains("pay 900@local"))
+  }
+
+  @Test func theRequirementOfARunningActionMustBeNamed() async throws {
+    func text(_ amount: Int) -> String {
+      """
+      input amount = \(amount) step count { output rows: int from `count $amount` }
+      step copy { require `fits $rows` run `slow copy` rollback `-copy` }
+      step pay { run `pay $amount` rollback `-pay` }
+      """
+    }
+    let (world, run) = try await Simulation.killed(
+      {
+        let world = ChangingWorld()
+        for amount in [5, 900] { world.answer("count \(amount)", "\(amount)") }
+        return (world, try world.simulate(text(5), hosts: 2))
+      },
+      after: {
+        if case .probeAnswered(_, let answer, _) = $0 { answer.stage == .require } else { false }
+      })
+    let review = try await run.correction(text(900), accept: ["count"])
+    #expect(!review.isSettled && review.offer.keeping?.accepted == ["count", "copy"])
+    let named = try await run.correction(text(900), accept: ["count", "copy"])
+    #expect(try await run.resume(named, accept: ["count", "copy"]) == .ended(.succeeded))
+    #expect(world.log == ["slow copy@local", "pay 900@local"])
+  }
+
+  @Test(arguments: [true, false])
+  func aFinishedRollingIsRepeatedFromItsFirstBatch(drains: Bool) async throws {
+    let drain = drains ? "step drain on db { run `drain` rollback at end `-drain` }" : ""
+    let run = try await stopped(
+      """
+      rolling db by 1 { \(drain) step swap on db { run `swap` rollback `-swap` }
+        step start on db { run `start` rollback `-start` } }
+      \(Self.gate)
+      """, hosts: 3)
+    world.fail("open@local")
+    let round = ["db1", "db2", "db3"].flatMap { host in
+      (drains ? ["drain", "swap", "start", "-drain"] : ["swap", "start"]).map { "\($0)@\(host)" }
+    }
+    for _ in 1...2 {
+      #expect(
+        try await world.actions { _ = try await run.resume(rerun: ["swap", "start"]) } == round)
+    }
+  }
+
+  @Test func aBatchThatHasBrokenOffStillComesFirst() async throws {
+    let run = try await stopped(
+      """
+      rolling db by 1 { step stop on db { run `stop` rollback `-stop` }
+        step start on db { run `start` rollback `-start` } }
+      \(Self.gate)
+      """)
+    world.fail("start@db2")
+    #expect(try await run.resume(rerun: ["stop", "start"]) == .ended(.failed))
+    world.fail()
+    let actions = try await world.actions { _ = try await run.resume(rerun: ["stop"]) }
+    #expect(actions == ["stop@db2", "start@db2", "stop@db1"])
+  }
+
+  @Test func aPointOfNoReturnDoesNotProtectWhatBeganAfterIt() async throws {
+    func text(_ wanted: Bool) -> String {
+      """
+      input wanted = \(wanted)
+      phase late when wanted { first of {
+        phase one { step try { run `try` rollback `-try` } }
+        phase two { step other { run `other` rollback `-other` } } } }
+      step burn { run `burn` point of no return "it is burnt" } \(Self.gate)
+      """
+    }
+    let run = try await stopped(text(false))
+    world.fail("try@local")
+    #expect(try await run.resume(run.correction(text(true))) == .ended(.succeeded))
+    #expect(world.log == ["burn", "try", "-try", "other"].map { $0 + "@local" })
+  }
+
+  @Test func configuredSecretCommandsAreComparedByTheirText() throws {
+    func configured(_ command: String) throws -> TestRunbook {
+      var runbook = try TestRunbook(#"secret key from env "KEY" step login { check `login $key` }"#)
+      let origin = Origin(file: "reprise.toml", line: 1, column: 1)
+      runbook.plan.secrets[0].source = .command(Code(text: command, origin: origin))
+      return runbook
+    }
+    // Both are shown with the same number.
+    let (old, new) = (try configured("pass show db1002"), try configured("pass show db2590"))
+    let difference = PlanDifference(from: old.plan, old.binding, to: new.plan, new.binding)
+    #expect(difference.changed.map(\.step) == ["login"])
+    #expect(!"\(difference)".contains("pass show"))
+  }
+}
