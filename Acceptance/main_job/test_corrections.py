@@ -100,6 +100,23 @@ def test_a_corrected_upload_is_used_or_named(desk, rewinds):
     assert report_of(desk).get("fromBeforeCorrection") == (None if rewinds else ["copy@a", "tell"])
 
 
+@pytest.mark.parametrize("way, first", [("--adopt", "old"), ("--rewind", "new")])
+def test_the_remaining_batches_get_a_corrected_upload(desk, way, first):
+    hosts = desk.add_hosts("a", "b")
+    desk.write_steps(
+        f"""rolling db by 1 {{
+          step copy on db {{ require `test ! -e ~/busy` upload "payload" to "{desk.directory}/$host" }}
+        }}"""
+    )
+    (desk.runbooks / "payload").write_text("old")
+    (hosts[1].home / "busy").touch()
+    desk.run(status=1)
+    (hosts[1].home / "busy").unlink()
+    (desk.runbooks / "payload").write_text("new")
+    desk.reprise(*printed(desk.reprise("resume", "--adopt", "--yes", status=75), way))
+    assert [(desk.directory / name).read_text() for name in "ab"] == [first, "new"]
+
+
 def test_a_file_that_the_run_itself_replaces_is_no_correction(desk):
     (host,) = desk.add_hosts("a")
     sql = desk.runbooks / "change.sql"

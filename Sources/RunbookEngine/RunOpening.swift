@@ -12,6 +12,8 @@ package struct RunOpening: Sendable {
   package var rechecked: [TaskID] = []
   /// Steps that the operator approved but that the run has not reached yet.
   package var notAsked: [StepPath] = []
+  /// The uploads that stay as they are, while other hosts get the corrected file.
+  private(set) var keptUploads: Set<TaskID> = []
 
   /// Who takes the run over, and when.
   package struct Opener: Sendable {
@@ -101,6 +103,9 @@ package struct RunOpening: Sendable {
     for scope in state.scopesToReopen { record(.scopeReopened(scope), opener) }
     let outdated = (resumeOptions.correction?.outdated ?? [])
       + (ended.rerun.isEmpty ? [] : Stretch(after: Set(ended.rerun.map(\.instance)), in: state).starts)
+    if let correction = resumeOptions.correction, correction.rewind == nil {
+      keptUploads = Set(correction.offer.changedFiles.flatMap(\.tasks))
+    }
     if !outdated.isEmpty { record(.resultsKept(from: outdated), opener) }
     // An operator who corrects a failing run wants the failed tasks retried.
     if correct(resumeOptions, opener), state.inFlight.isEmpty { triesAgain = true }

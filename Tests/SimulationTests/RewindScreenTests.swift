@@ -51,6 +51,34 @@ struct RewindScreenTests {
       ])
   }
 
+  @Test func aLimitThatGetsNoFurtherIsNotAdvisedAgain() async throws {
+    let (_, run) = try await Simulation.killed(
+      {
+        let world = ChangingWorld()
+        return (
+          world, try world.simulate("step put on db { run `slow put` rollback `-put` }", hosts: 2)
+        )
+      },
+      after: { if case .attemptStarted(let id, _) = $0 { id.host == "db2" } else { false } })
+    var options = ResumeOptions()
+    options.only = ["db1"]
+    #expect(try await run.drive(options) == .stopped(.detached))
+    #expect(await run.situation.next.main == .resumeOnAllHosts)
+  }
+
+  @Test func aStepThatCannotBeKeptStillLeavesACommand() async throws {
+    func text(_ phase: String) -> String {
+      """
+      phase \(phase) { rolling db by 1 { step put on db { run `put` no rollback "a test" } } }
+      step go { confirm "Continue?" }
+      """
+    }
+    let run = try world.simulate(text("old"), hosts: 2)
+    _ = try await run.drive()
+    let review = try await run.correction(text("new"), rewinds: true, accept: ["old/put"])
+    #expect(!review.isSettled && review.offer.rewinding?.rerun == ["old/put"])
+  }
+
   @Test func whatStaysOnAHostThatIsLeftBehindIsNamed() async throws {
     let edit = try TestRunbook(Self.text("v3"), hosts: 2)
     var options = ResumeOptions(without: ["db2"])

@@ -37,7 +37,12 @@ struct RewindChoice {
       review = Self.accepting(edit, in: state.assuming([.rewindStarted(rewind), .rewindEnded]))
       rewind.adoption = review?.adoption
     }
-    if review?.isSettled == false { return }
+    if review?.isSettled == false {
+      // The edit may contradict only the steps that were to be kept.
+      let plain = CorrectionReview.Wish(rerun: wish.rerun, rewinds: true)
+      if !accepted.isEmpty { offer = RewindChoice(plan, edit, plain, in: state, by: person).offer }
+      return
+    }
     offer = CorrectionOffer.Rewinding(
       plan: plan, kept: kept,
       rerun: rerun.map(\.description) + undecided.map(\.step).withoutRepeats,

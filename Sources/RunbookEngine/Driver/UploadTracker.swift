@@ -18,11 +18,15 @@ final class UploadTracker {
   private var uploads: [AttemptKey: Upload] = [:]
   /// The slots whose checksum this owner has journaled.
   private var ownPins: Set<FileSlot> = []
+  /// The finished uploads whose old content an operator has accepted.
+  private let kept: Set<TaskID>
   private let context: DriverContext
   private let run: RunRecorder
   private let inquiries: InquiryTracker
 
-  init(_ context: DriverContext, _ run: RunRecorder, _ inquiries: InquiryTracker) {
+  init(_ context: DriverContext, _ run: RunRecorder, _ inquiries: InquiryTracker, kept: Set<TaskID>)
+  {
+    self.kept = kept
     self.context = context
     self.run = run
     self.inquiries = inquiries
@@ -129,7 +133,8 @@ final class UploadTracker {
           giveUp(
             key,
             "\(path) has changed since this run started uploading it (\(fixed.size) bytes, "
-              + "sha256 \(fixed.sha256.prefix(12))…): restore the original and resume, or roll back"
+              + "sha256 \(fixed.sha256.prefix(12))…): restore the original and resume, or roll back; "
+              + "`resume --adopt` offers to use the new content"
           )
           continue
         }
@@ -178,7 +183,9 @@ final class UploadTracker {
           && run.state.fileSlot(of: id, path: slot.path) == slot
       }
       // A standby's copy of the file may simply be an older one.
-      if isBeingSent || context.options.isStandby || run.state.isBound(slot) { return fixed }
+      if isBeingSent || context.options.isStandby || run.state.isBound(slot, apartFrom: kept) {
+        return fixed
+      }
     }
     if run.state.differsFromOtherBatches(digest, of: upload.task, path: slot.path) {
       context.observe(

@@ -73,7 +73,8 @@ package struct NextCommands: Sendable {
   private mutating func choose(stopped reason: StopReason, _ state: RunState) {
     switch reason {
     case .detached, .answered, .rewound:
-      main = state.inFlight.isEmpty && !state.deferredHosts.isEmpty ? .resumeOnAllHosts : .resume
+      main =
+        state.deferredHosts.isEmpty || Self.goesOnUnderLimit(state) ? .resume : .resumeOnAllHosts
     case .inDoubt:
       answers = state.openDoubts.flatMap(\.choices)
       alternatives = Self.leaving(state)
@@ -95,6 +96,17 @@ package struct NextCommands: Sendable {
     case .superseded, .queued: main = .show
     case .copied(let place): main = .resumeCopy(in: place)
     }
+  }
+
+  /// Whether a resume with the same `--limit` has an action to follow. A rollback waits for all its hosts.
+  private static func goesOnUnderLimit(_ state: RunState) -> Bool {
+    func isDeferred(_ id: TaskID) -> Bool {
+      Participation(of: id, for: .followUp, in: state) == .deferred
+    }
+    return state.inFlight.contains { state.attempts[$0].map { !isDeferred($0.task) } == true }
+      && !state.tasks.values.contains {
+        state.isRollingBack($0.id) && $0.phase != .toCome && !$0.isUndoneWell && isDeferred($0.id)
+      }
   }
 
   /// Without the hosts that a running run waits for.
