@@ -100,21 +100,66 @@ def test_a_corrected_upload_is_used_or_named(desk, rewinds):
     assert report_of(desk).get("fromBeforeCorrection") == (None if rewinds else ["copy@a", "tell"])
 
 
+@pytest.mark.parametrize("lifetime", ["", "rollback at end"])
 @pytest.mark.parametrize("way, first", [("--adopt", "old"), ("--rewind", "new")])
-def test_the_remaining_batches_get_a_corrected_upload(desk, way, first):
+def test_the_remaining_batches_get_a_corrected_upload(desk, way, first, lifetime):
     hosts = desk.add_hosts("a", "b")
     desk.write_steps(
         f"""rolling db by 1 {{
-          step copy on db {{ require `test ! -e ~/busy` upload "payload" to "{desk.directory}/$host" }}
+          step go on db where name == "b" {{ confirm "Go on?" }}
+          step copy on db {{ upload "payload" to "{desk.directory}/$host" {lifetime} }}
+          step use on db {{ run `cp "{desk.directory}/$host" ~/used` rollback `rm ~/used` }}
         }}"""
     )
     (desk.runbooks / "payload").write_text("old")
-    (hosts[1].home / "busy").touch()
-    desk.run(status=1)
-    (hosts[1].home / "busy").unlink()
+    desk.run(status=75)
     (desk.runbooks / "payload").write_text("new")
-    desk.reprise(*printed(desk.reprise("resume", "--adopt", "--yes", status=75), way))
-    assert [(desk.directory / name).read_text() for name in "ab"] == [first, "new"]
+    screen = desk.reprise("resume", "--adopt", "--yes", status=75)
+    desk.reprise(*printed(screen, way), status=75)
+    desk.reprise("resume", "--approve=go")
+    assert [(host.home / "used").read_text() for host in hosts] == [first, "new"]
+
+
+def test_a_retried_local_action_does_not_hide_a_corrected_upload(desk):
+    (host,) = desk.add_hosts("a")
+    desk.write_steps(
+        f"""step copy on db {{ upload "payload" to "{host.home}/copy" }}
+        step test {{ run `grep -q new "{host.home}/copy"` rollback `true` }}"""
+    )
+    (desk.runbooks / "payload").write_text("old")
+    desk.run(status=1)
+    (desk.runbooks / "payload").write_text("new")
+    desk.reprise("resume", status=1, warnings=True)
+    desk.reprise("resume", "--rewind", "--yes")
+    assert (host.home / "copy").read_text() == "new"
+
+
+def test_a_rollback_does_not_need_the_source_of_a_temporary_upload(desk):
+    (host,) = desk.add_hosts("a")
+    desk.write_steps(
+        f"""step copy on db {{ upload "payload" to "{host.home}/copy" rollback at end }}
+        step use on db {{ run `cp ~/copy ~/used` rollback `rm ~/used` }}"""
+    )
+    (desk.runbooks / "payload").write_text("old")
+    desk.run()
+    (desk.runbooks / "payload").unlink()
+    desk.reprise("rollback", "work", "--yes")
+    assert not (host.home / "used").exists() and not (host.home / "copy").exists()
+    assert not desk.json("runs")[0].get("isPartlyRolledBack")
+
+
+def test_a_finished_change_is_repeated_only_with_consent(desk):
+    (host,) = desk.add_hosts("a")
+    desk.write_steps(
+        'step migrate on db { run `note migrated` no rollback "a test" } step go { confirm "Go?" }'
+    )
+    desk.run(status=75)
+    refusal = desk.reprise("resume", "--rerun=migrate", status=64)
+    assert host.notes() == ["migrated"]
+    command = printed(refusal.replace("`", ""), "--seen")
+    desk.reprise(*command, status=75)
+    desk.reprise(*command, status=64)
+    assert host.notes() == ["migrated"] * 2
 
 
 def test_a_file_that_the_run_itself_replaces_is_no_correction(desk):

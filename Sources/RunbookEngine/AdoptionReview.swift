@@ -332,10 +332,26 @@ package struct AdoptionReview: Sendable {
       let mayBeSkipped = sequence(first: own) { new[$0].parent }.contains { id in
         guard case .sequence(_, let when, _) = new[id].kind, when != nil || new.isAlternative(id)
         else { return false }
-        return state.index.node(named: new[id].name).map { state.index.contains($0, old) } != true
+        guard let known = state.index.node(named: new[id].name) else { return !isRenamed(id, around: step, new) }
+        return !state.index.contains(known, old)
       }
       if mayBeSkipped { problems.append(.neverUndone(step)) }
     }
+  }
+
+  /// Whether a block of the new plan is one that the run has entered under another name.
+  private func isRenamed(_ block: Int, around step: StepPath, _ new: PlanIndex) -> Bool {
+    let (olds, news) = (state.index.ids(around: step), new.ids(around: newName(of: step)))
+    guard olds.count == news.count, let level = news.firstIndex(of: block) else { return false }
+    if case .sequence(_, _?, _) = new[block].kind,
+      !Divergence.renamedPhases(of: state, by: adoption).contains(where: { $0.path == new[block].name })
+    {
+      return false
+    }
+    func rank(_ id: Int, _ index: PlanIndex) -> Int? {
+      index.isAlternative(id) ? index[id].parent.flatMap { index[$0].children.firstIndex(of: id) } : nil
+    }
+    return rank(olds[level], state.index) == rank(block, new)
   }
 
   /// A step that has run is followed and undone where it ran.

@@ -12,8 +12,6 @@ package struct RunOpening: Sendable {
   package var rechecked: [TaskID] = []
   /// Steps that the operator approved but that the run has not reached yet.
   package var notAsked: [StepPath] = []
-  /// The uploads that stay as they are, while other hosts get the corrected file.
-  private(set) var keptUploads: Set<TaskID> = []
 
   /// Who takes the run over, and when.
   package struct Opener: Sendable {
@@ -103,10 +101,8 @@ package struct RunOpening: Sendable {
     for scope in state.scopesToReopen { record(.scopeReopened(scope), opener) }
     let outdated = (resumeOptions.correction?.outdated ?? [])
       + (ended.rerun.isEmpty ? [] : Stretch(after: Set(ended.rerun.map(\.instance)), in: state).starts)
-    if let correction = resumeOptions.correction, correction.rewind == nil {
-      keptUploads = Set(correction.offer.changedFiles.flatMap(\.tasks))
-    }
-    if !outdated.isEmpty { record(.resultsKept(from: outdated), opener) }
+    let files = resumeOptions.correction.flatMap { $0.rewind == nil ? $0.offer.changedFiles.map(\.path) : nil } ?? []
+    if !outdated.isEmpty { record(.resultsKept(from: outdated, files: files.withoutRepeats), opener) }
     // An operator who corrects a failing run wants the failed tasks retried.
     if correct(resumeOptions, opener), state.inFlight.isEmpty { triesAgain = true }
     let renamed = StepRenaming(names: self.state.corrections.pendingAdoption == nil ? resumeOptions.adoption?.adoption.renamed ?? [:] : [:])
@@ -272,13 +268,15 @@ package struct RunOpening: Sendable {
       if decisions.count > 1 { throw .contradiction(id) }
       if let decision = decisions.first { result.append((id, decision)) }
     }
-    return (result, try EndedTaskWishes(rerun: others[.rerun] ?? [], accepted: others[.accept] ?? [], in: state))
+    return (result, try EndedTaskWishes(rerun: others[.rerun] ?? [], accepted: others[.accept] ?? [], resumeOptions, in: state))
   }
 }
 
 /// The options of `reprise resume`.
 package struct ResumeOptions: Sendable {
   package var rerun: [TaskName] = []
+  /// The operator has agreed that `rerun` names changes that are finished.
+  package var mayRepeatChanges: Bool = true
   package var accepted: [TaskName] = []
   package var skippedRollbacks: [TaskName] = []
   package var approved: [StepPath] = []
@@ -338,6 +336,8 @@ package enum ResumeProblem: Error, Hashable, Sendable {
   case questionChanged(StepPath)
   /// The skipped place has a guard, and its condition reads an output of the step to rerun.
   case bypassesGuard(String, rerun: StepPath)
+  /// `--rerun` names these finished changes, and needs `--yes`, or `--seen` with this mark.
+  case repeatsChanges([TaskID], mark: String)
   /// The review of the edited runbook says why.
   case cannotAdopt
 }

@@ -263,7 +263,7 @@ enum EventSamples {
         adoption: Adoption(
           plan: sampleSource("7f3c").plan, binding: sampleSource("7f3c").binding, sources: [:], by: "root"),
         by: "root")),
-    .rewindEnded, .ownerLeft(.rewound), .resultsKept(from: [instance]), .taskReinstated(task),
+    .rewindEnded, .ownerLeft(.rewound), .resultsKept(from: [instance], files: ["/srv/payload"]), .taskReinstated(task),
     .checksRetried(task, by: "root"),
     .locksTaken(["patroni:a", "b"]), .hostLocked(host: "db-1"),
     .hostUnlocked(host: "db-1", problem: nil),

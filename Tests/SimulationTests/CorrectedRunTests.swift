@@ -212,12 +212,14 @@ struct CorrectedRunTests {
         if case .probeAnswered = $0 { true } else { false }
       })
     #expect(try await run.review(text(900)).problems == [.underway(TaskID("size"))])
-    world.answer("size", "900")
     let rewind = try await run.correction(text(900), hosts: 3, rewinds: true)
-    #expect(try await run.resume(rewind) == .stopped(.waitingForPerson))
-    #expect(payments(of: 900) == [])
-    #expect(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.succeeded))
-    #expect(payments(of: 900).count == 3)
+    let actions = try await world.actions { () async throws in
+      #expect(try await run.resume(rewind) == .ended(.succeeded))
+    }
+    let expected = ["-prepare@local", "prepare@local", "pay 900@db1", "pay 900@db2", "pay 900@db3"]
+    #expect(
+      actions.count == expected.count && zip(actions, expected).allSatisfy { $0.hasSuffix($1) },
+      "\(actions)")
   }
 
   @Test func theBatchesAroundAChangeMayLackTheHostThatAsks() async throws {

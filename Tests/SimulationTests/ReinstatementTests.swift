@@ -73,31 +73,63 @@ struct ReinstatementTests {
     #expect(Array(world.log.dropFirst(2)) == actions.map { $0 + "@db1" })
   }
 
-  @Test(arguments: ["on failure rollback", ""])
-  func aDrainWhoseRollbackHasFailedIsMadeAgain(policy: String) async throws {
+  /// If only its check has failed, the host is back in service. Otherwise nobody knows, until the rollback succeeds.
+  @Test(arguments: ["on failure rollback", ""], ["-drain", "serving"])
+  func aDrainWhoseRollbackHasFailedIsMadeAgainOnceItIsGone(policy: String, failing: String)
+    async throws
+  {
     let run = try world.simulate(
       """
       \(policy)
-      step drain on db { run `drain` rollback at end `-drain` }
+      step drain on db { run `drain` rollback at end { run `-drain` check `serving` } }
       step start on db { run `start` rollback `-start` }
       """, hosts: 1)
-    world.fail("-drain@db1")
+    world.fail(failing + "@db1")
     _ = try await run.drive()
     world.fail()
     #expect(try await run.rollBack() == .ended(.rolledBack))
-    let actions = ["drain", "start", "-drain", "drain", "-start", "-drain"]
-    #expect(Array(world.log.prefix(6)) == actions.map { $0 + "@db1" })
+    let actions =
+      ["drain", "start", "-drain"] + (failing == "-drain" ? ["-drain"] : []) + [
+        "drain", "-start", "-drain",
+      ]
+    #expect(Array(world.log.prefix(actions.count)) == actions.map { $0 + "@db1" })
   }
 
   @Test func soItIsBeforeARerun() async throws {
     let run = try world.simulate(Self.body, hosts: 1)
     world.fail("-drain@db1")
     _ = try await run.drive()
+    let refused = try await world.actions { () async throws in
+      #expect(try await run.resume(rerun: ["switch"]) == .ended(.failed))
+    }
+    #expect(refused == ["-drain@db1"])
     world.fail()
     let actions = try await world.actions { () async throws in
-      #expect(try await run.resume(rerun: ["switch"]) == .ended(.succeeded))
+      #expect(try await run.resume() == .ended(.succeeded))
     }
-    #expect(actions == ["drain", "stop", "slow switch", "-stop", "-drain"].map { $0 + "@db1" })
+    #expect(
+      actions == ["-drain", "drain", "stop", "slow switch", "-stop", "-drain"].map { $0 + "@db1" })
+  }
+
+  @Test func aDrainIsMadeAgainAlthoughItsConditionNoLongerHolds() async throws {
+    func text(_ host: String) -> String {
+      """
+      input chosen = "\(host)"
+      phase p {
+        step drain on db where name == chosen { run `drain` rollback at end `-drain` }
+        step start on db where name == chosen { run `start` rollback `-start` }
+      }
+      step go { confirm "Go on?" }
+      """
+    }
+    let run = try world.simulate(text("db1"), hosts: 1)
+    _ = try await run.drive()
+    let names = ["p/drain", "p/start"]
+    _ = try await run.resume(run.correction(text("db9"), hosts: 1, accept: names), accept: names)
+    #expect(
+      try await world.actions { _ = try await run.rollBack() } == [
+        "drain@db1", "-start@db1", "-drain@db1",
+      ])
   }
 
   @Test func aPhaseToo() async throws {

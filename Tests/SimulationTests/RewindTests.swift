@@ -195,6 +195,61 @@ struct RewindTests {
     #expect((reruns ? left.remainders.map(\.task) : left.outdated) == [TaskID("backup")])
   }
 
+  @Test(arguments: ["fine", "fine $v"])
+  func aKeptStepThatHasFailedItsCheckRepeatsOnlyThat(check: String) async throws {
+    func text(_ value: Int) -> String {
+      """
+      input v = \(value) step pre { run `pre $v` rollback `-pre` }
+      step migrate { run `migrate` check `\(check)` no rollback "a test" }
+      """
+    }
+    let run = try world.simulate(text(2), hosts: 2)
+    world.fail("fine@local", "fine 2@local")
+    try #require(try await run.drive() == .ended(.failed))
+    world.fail()
+    let review = try await run.correction(text(3), rewinds: true, accept: ["migrate"])
+    #expect(try await finish(run, review) == ["-pre@local", "pre 3@local"])
+    #expect(world.probes.last == check.replacing("$v", with: "3") + "@local")
+  }
+
+  @Test func aRunThatHasKeptItsWorkCanStillRewind() async throws {
+    let run = try await stopped(Self.release("v2"))
+    world.fail("open@local")
+    let keeping = try await run.correction(Self.release("v3"), accept: ["switch"])
+    #expect(try await run.resume(keeping, accept: ["switch"]) == .ended(.failed))
+    world.fail()
+    let actions = try await finish(run, run.correction(Self.release("v3"), rewinds: true))
+    #expect(actions == Self.releaseAgain)
+  }
+
+  @Test func aBranchThatWasRolledBackIsPartOfTheRewind() async throws {
+    func text(_ value: Int) -> String {
+      """
+      input v = \(value)
+      parallel { step other { run `other $v` rollback `-other` }
+        phase p { on failure rollback step a { run `slow a` check `open` rollback `-a` } } }
+      """
+    }
+    let run = try await stopped(text(2))
+    let actions = try await finish(run, run.correction(text(3), rewinds: true))
+    #expect(Set(actions) == ["-other@local", "other 3@local", "slow a@local"])
+  }
+
+  @Test func aPhaseAroundADrainCanBeRenamed() async throws {
+    func text(_ name: String) -> String {
+      """
+      phase \(name) { first of {
+        phase one { step drain { run `drain` rollback at end `-drain` } step go { confirm "Go?" } }
+        phase two { step other { run `other` rollback `-other` } } } }
+      """
+    }
+    let run = try world.simulate(text("old"), hosts: 2)
+    try #require(try await run.drive() == .stopped(.waitingForPerson))
+    #expect(try await run.resume(run.correction(text("new"))) == .stopped(.waitingForPerson))
+    #expect(try await run.drive(ResumeOptions(approving: ["new/one/go"])) == .ended(.succeeded))
+    #expect(world.log == ["drain@local", "-drain@local"])
+  }
+
   @Test func noRewindCrossesAPointOfNoReturn() async throws {
     let run = try await stopped(
       """

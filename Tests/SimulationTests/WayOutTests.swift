@@ -24,13 +24,27 @@ struct WayOutTests {
       by: "create@local", "exists@local")
     let actions = try await world.actions { () async throws in
       if !checks.isEmpty {
-        #expect(await run.situation.next.all.contains(.recheck(["create"])))
+        #expect(await run.situation.next.all.contains(.finishedByHand(["create"])))
         #expect(try await run.resume(accept: ["create"]) == .ended(.failed))
       }
       world.fail("create@local")
       #expect(try await run.resume(accept: ["create"]) == .ended(.succeeded))
     }
     #expect(actions == ["fill@local"])
+  }
+
+  @Test func repeatingTheChecksPassesNoHostWhoseActionHasFailed() async throws {
+    let run = try await failed(
+      "step switch on db { run `switch` check `healthy` rollback `-switch` }", by: "switch@db1",
+      "healthy@db2")
+    let offered = await run.situation.next.all
+    #expect(
+      offered.contains(.recheck(["switch@db2"]))
+        && offered.contains(.finishedByHand(["switch@db1"])))
+    world.fail()
+    #expect(
+      try await world.actions { _ = try await run.resume(accept: ["switch@db2"]) } == ["switch@db1"]
+    )
   }
 
   @Test func aFailedRequirementCannotBeAccepted() async throws {
@@ -88,6 +102,10 @@ struct WayOutTests {
     await #expect(throws: ResumeProblem.bypassesGuard("cap", rerun: "count")) {
       try await run.resume(rerun: ["count"])
     }
+    world.fail()
+    var options = ResumeOptions(overriding: [.skippedGuard])
+    options.rerun = [TaskName("count")]
+    #expect(try await run.drive(options) == .ended(.succeeded))
   }
 
   @Test func hostsThatCatchUpAgreeWithThoseThatHaveActed() async throws {

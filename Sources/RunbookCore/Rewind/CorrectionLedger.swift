@@ -16,6 +16,8 @@ package struct CorrectionLedger: Codable, Sendable {
   package private(set) var outdatedTasks: Set<TaskID> = []
   package private(set) var outdatedDecisions: Set<Instance> = []
 
+  package var outdatedPlaces: [Instance] { outdatedTasks.map(\.instance) + outdatedDecisions }
+
   /// The undoing is over, and the run waits for the owner that adopts the edit.
   package var awaitsAdoption: Bool { rewind == nil && pendingAdoption != nil }
 

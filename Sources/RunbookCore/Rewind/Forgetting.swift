@@ -4,6 +4,7 @@ struct Forgetting {
   /// The tasks to drop, each with the number of its attempts.
   private(set) var attempts: [TaskID: Int] = [:]
   private(set) var sites: [AttemptKey: Target] = [:]
+  /// The tasks that are not to run again. One that has failed repeats its checks.
   private(set) var kept: Set<TaskID> = []
   /// The steps and blocks whose conditions, hosts, iterations and rollbacks are decided again.
   private(set) var places: Set<Instance> = []
@@ -16,7 +17,10 @@ struct Forgetting {
 
   init(_ rewind: Rewind, in state: RunState) {
     let stretch = Stretch(from: rewind.places, in: state.index)
-    kept = Set(rewind.kept.filter { state.tasks[$0]?.hasSucceeded == true })
+    kept = Set(
+      rewind.kept.filter {
+        state.tasks[$0].map { $0.hasSucceeded || $0.hasFailed && $0.isTouched } == true
+      })
     for task in stretch.tasks(in: state) where !kept.contains(task.id) {
       attempts[task.id] = task.attempts.count
       for key in task.attempts { sites[key] = state.site(of: task.id) }
@@ -43,7 +47,7 @@ struct Forgetting {
 
   private static func causes(leftBy task: TaskState, in state: RunState) -> [Remainder.Cause] {
     let reason: String? =
-      if let person = task.rollbackSkippedBy {
+      if let person = task.rollbackSkippedBy, state.skippedRollbacks.contains(task.id) {
         "\(person) skipped its rollback"
       } else if ChangeRecord.isOrphaned(task, in: state) {
         ChangeRecord.reasonForOrphans

@@ -16,7 +16,9 @@ package struct RewindPlan: Sendable {
 
   package init(to places: [Instance], in state: RunState) {
     let index = state.index
-    let stretch = Self.closure(of: Stretch(from: places, in: index), in: state)
+    // Nothing would follow the undoing while a block that was rolled back bars the way.
+    let barring = state.isDeadEnd ? state.rollbacks.keys.filter { !state.isSuperseded($0) } : []
+    let stretch = Self.closure(of: Stretch(from: places + barring, in: index), in: state)
     let tasks = stretch.tasks(in: state)
     let inside = Set(tasks.map(\.id))
     let changes = tasks.filter { task in

@@ -11,17 +11,20 @@ package struct UploadedFile: Hashable, Sendable {
     let lastLocal = state.attempts.values.last { state.actsOnThisMachine($0.task) }
     let directory = state.description?.directory ?? "."
     var uploads: [FileSlot: [TaskID]] = [:]
-    for task in state.tasks.values where task.hasSucceeded && task.isTouched && task.undo == .none {
-      guard let step = state.index.step(task.id.step), let transfer = step.action?.transfer else {
-        continue
-      }
+    // A temporary upload counts after its block too: the steps in it have used that content.
+    for task in state.tasks.values where task.hasSucceeded && task.isTouched {
+      guard let step = state.index.step(task.id.step), let transfer = step.action?.transfer,
+        !state.isTakenBack(task.id.instance), !state.isLeftBehind(task.id)
+      else { continue }
       let path = state.text(transfer.localPath, for: task.id, environment: step.environment)
       let name = transfer.name(at: path.hasPrefix("/") ? path : directory + "/" + path)
       uploads[state.fileSlot(of: task.id, path: name), default: []].append(task.id)
     }
     return uploads.compactMap { slot, tasks in
       let first = tasks.compactMap { state.tasks[$0]?.attempts.last?.ordinal }.min() ?? 0
-      let later = lastLocal.flatMap { $0.id.ordinal ?? 0 > first ? $0 : nil }
+      // Once a change has been noticed, no retried action can pass for its author.
+      let isNoticed = tasks.contains(where: state.corrections.outdatedTasks.contains)
+      let later = lastLocal.flatMap { !isNoticed && $0.id.ordinal ?? 0 > first ? $0 : nil }
       if later?.isInFlight == true { return nil }
       return state.pinnedContent(of: slot).map {
         UploadedFile(

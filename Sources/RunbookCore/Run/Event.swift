@@ -77,8 +77,8 @@ package enum Event: Hashable, Sendable {
   indirect case rewindStarted(Rewind)
   /// Everything from the rewind's places on is undone, and the run forgets it.
   case rewindEnded
-  /// The results from these places on predate a correction, and stay.
-  case resultsKept(from: [Instance])
+  /// The results from these places on predate a correction, and stay. Further uploads of `files` take their new content.
+  case resultsKept(from: [Instance], files: [String] = [])
 
   // Tasks and attempts.
   case attemptStarted(TaskID, Attempt)

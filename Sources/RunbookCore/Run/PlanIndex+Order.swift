@@ -37,7 +37,7 @@ extension PlanIndex {
   }
 
   /// The node of the step, and those of its blocks from the innermost.
-  func ids(around step: StepPath) -> [Int] {
+  package func ids(around step: StepPath) -> [Int] {
     node(of: step).map { Array(sequence(first: $0) { self[$0].parent }) } ?? []
   }
 

@@ -97,11 +97,9 @@ extension RunState {
 
   /// Whether another content in the slot would leave hosts with different files: a task that will not run again has
   /// the old one, or an earlier owner has begun to send it. A host that was left behind does not count.
-  ///
-  /// - Parameter kept: the tasks that an operator has chosen to leave with the old content.
-  package func isBound(_ slot: FileSlot, apartFrom kept: Set<TaskID> = []) -> Bool {
+  package func isBound(_ slot: FileSlot) -> Bool {
     tasks.values.contains { task in
-      guard task.id.step == slot.step, !task.isUndoneWell, !kept.contains(task.id),
+      guard task.id.step == slot.step, !(task.isUndoneWell && isUndone(task.id)),
         !isLeftBehind(task.id),
         fileSlot(of: task.id, path: slot.path) == slot
       else {

@@ -166,9 +166,12 @@ extension RunState {
       }
   }
 
-  /// The tasks whose rollback an operator has skipped.
+  /// The tasks whose rollback an operator has skipped. A temporary change that could not be made again has left nothing.
   package var skippedRollbacks: [TaskID] {
-    tasks { $0.rollbackSkippedBy != nil }.map(\.id).sorted { $0.description < $1.description }
+    tasks { task in
+      task.rollbackSkippedBy != nil
+        && (task.isTouched || !task.hasFailed || index.step(task.id.step)?.isUndoneAtEnd != true)
+    }.map(\.id).sorted { $0.description < $1.description }
   }
 
   /// The `no rollback` steps whose action may have run in a scope where a rollback has started. In reading

@@ -21,7 +21,8 @@ enum AttemptStarter {
     }
     switch purpose {
     case .forward:
-      if waitsForTemporaryChanges(id, &pass) || readsEarlierOutputs(id, &pass) { return .active }
+      if let progress = remakeTemporaryChanges(around: id, &pass) { return progress }
+      if readsEarlierOutputs(id, &pass) { return .active }
     case .rollback:
       if let progress = pass.settle(pass.values(of: id).forRollback, of: id, .rollback) {
         return progress
@@ -90,15 +91,23 @@ enum AttemptStarter {
   }
 
   /// A resume may start a task in a block that had ended. The changes that `rollback at end` undid there are
-  /// made again first.
-  private static func waitsForTemporaryChanges(_ id: TaskID, _ pass: inout SchedulingPass) -> Bool {
-    if pass.state.reinstated.contains(id) { return false }
+  /// made again first. Returns nil once they are in place.
+  private static func remakeTemporaryChanges(around id: TaskID, _ pass: inout SchedulingPass)
+    -> Advancement?
+  {
+    if pass.state.reinstated.contains(id) { return nil }
     let changes = pass.state.temporaryChanges(around: id)
-    if Reinstatement.finishTakingBack(changes, &pass) == .active { return true }
+    switch Reinstatement.finishTakingBack(changes, &pass) {
+    case .ended: break
+    case .failed:
+      return pass.end(
+        id, .failed(.notStarted("a temporary change around it is only half taken back")))
+    case let progress: return progress
+    }
     for change in changes where Reinstatement.isTakenBack(change, pass.state) {
       pass.reopen(change)
     }
-    return changes.contains(where: pass.reopened.contains)
+    return changes.contains(where: pass.reopened.contains) ? .active : nil
   }
 
   /// A further attempt replaces the task's outputs. So those that the rollback needs to undo the last one are read

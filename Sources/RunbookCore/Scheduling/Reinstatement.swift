@@ -23,15 +23,30 @@ struct Reinstatement {
         pass.record(.taskReinstated(id))
       }
       let progress = Self.make(group.filter(pass.state.reinstated.contains), &pass)
-      guard progress == .ended else { return progress }
+      guard progress == .ended || progress == .failed && lacksOnlyFiles(group, pass.state) else {
+        return progress
+      }
     }
     return .ended
   }
 
-  /// A temporary change that is half taken back protects nothing. That has to end before it can be made again.
+  /// An old run's local files may be long gone. A rollback that needs such an upload fails by itself.
+  private func lacksOnlyFiles(_ group: [TaskID], _ state: RunState) -> Bool {
+    group.compactMap { state.tasks[$0] }.filter(\.hasFailed).allSatisfy { task in
+      guard case .failed(.notStarted)? = task.outcome else { return false }
+      return state.index.step(task.id.step)?.action?.transfer != nil
+        && undoing.covers(task.id, in: state)
+    }
+  }
+
+  /// A temporary change whose rollback is underway or has failed protects nothing, and can't be made on top of itself.
+  /// That rollback has to succeed first.
   static func finishTakingBack(_ changes: [TaskID], _ pass: inout SchedulingPass) -> Advancement {
-    let underway = changes.filter { pass.state.tasks[$0]?.isBeingUndone == true }
-    return Advancement(underway.map { TaskRollback.advance($0, &pass) })
+    let halfway = changes.filter { id in
+      guard let task = pass.state.tasks[id], !isTakenBack(id, pass.state) else { return false }
+      return task.isBeingUndone || lastRollback(of: task, pass.state) != nil
+    }
+    return Advancement(halfway.map { TaskRollback.advance($0, &pass) })
   }
 
   /// Whether the task's rollback is yet to start, and has something to do.
@@ -45,12 +60,15 @@ struct Reinstatement {
       && (undoing == .rewind || undoing.covers(id, in: state))
   }
 
-  /// A rollback that has failed may have taken effect, so the change counts as gone.
+  /// Its rollback's command has succeeded. The checks need not hold: they may fail for the very reason to roll back.
   static func isTakenBack(_ id: TaskID, _ state: RunState) -> Bool {
     guard let task = state.tasks[id], !task.isBeingUndone else { return false }
-    if task.isUndoneWell { return true }
-    return task.hasSucceeded
-      && task.attempts.last.flatMap { state.attempts[$0] }?.attempt.purpose == .rollback
+    return task.isUndoneWell || lastRollback(of: task, state)?.end?.status == 0
+  }
+
+  private static func lastRollback(of task: TaskState, _ state: RunState) -> AttemptState? {
+    let last = task.attempts.last.flatMap { state.attempts[$0] }
+    return task.hasSucceeded && last?.attempt.purpose == .rollback ? last : nil
   }
 
   /// A rewind that ends inside a block leaves its temporary changes in place: the run goes on from there.

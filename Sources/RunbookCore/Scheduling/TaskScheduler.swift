@@ -81,7 +81,10 @@ struct TaskScheduler {
     // An action that failed halfway may have made its own condition false.
     let isHalfDone =
       pass.state.tasks[id].map { $0.isTouched && $0.condition == step.condition } ?? false
-    if !isHalfDone, let condition = step.condition {
+    // A rollback needs the temporary change wherever it was made, whatever the condition says by now.
+    let isRemade =
+      pass.state.reinstated.contains(id) && pass.state.tasks[id]?.attempts.isEmpty == false
+    if !isHalfDone, !isRemade, let condition = step.condition {
       switch pass.state.decide(
         condition, environment: step.environment, at: id.instance, on: id.host)
       {

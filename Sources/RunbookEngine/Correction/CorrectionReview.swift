@@ -96,7 +96,12 @@ package struct CorrectionReview: Sendable {
   ) {
     let underway = state.corrections.rewind
     let mustRewind = wish.asksForRewind || underway != nil
-    let plan = possiblePlan(to: Array(places) + (underway?.places ?? []), isAsked: mustRewind)
+    // With nothing new to go back to, `--rewind` takes the choice that an earlier correction has passed up.
+    let isSecondThought =
+      wish.rewinds && wish.target == nil && underway == nil && difference.isEmpty && places.isEmpty
+    let kept = isSecondThought ? state.corrections.outdatedPlaces : []
+    let plan = possiblePlan(
+      to: Array(places) + kept + (underway?.places ?? []), isAsked: mustRewind)
     // A resume does the same, without the words.
     let isNeedless =
       plan.map { $0.undone.isEmpty && $0.dropsNoResult } == true && review?.isSettled == true

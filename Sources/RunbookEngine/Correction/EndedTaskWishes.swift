@@ -9,8 +9,9 @@ struct EndedTaskWishes {
   /// Failed tasks that an operator has finished by hand. Only their checks run.
   private(set) var accepted: [TaskID] = []
 
-  init(rerun again: [TaskName], accepted done: [TaskName], in state: RunState) throws(ResumeProblem)
-  {
+  init(
+    rerun again: [TaskName], accepted done: [TaskName], _ options: ResumeOptions, in state: RunState
+  ) throws(ResumeProblem) {
     if again.isEmpty, done.isEmpty { return }
     let ended = state.tasks {
       $0.outcome != nil && !state.isUndone($0.id) && state.index.step($0.id.step) != nil
@@ -22,10 +23,17 @@ struct EndedTaskWishes {
       }
     }
     for name in done { accepted += try Self.tasks(name, among: ByHand.tasks(in: state), state) }
+    // The command that has settled a doubt may simply have been typed again.
+    let changes = rerun.filter { state.index.step($0.step)?.changesHost == true }
+    let mark = Mark.of(changes.map { "\($0) \(state.tasks[$0]?.attempts.count ?? 0)" })
+    let isAgreed =
+      options.mayRepeatChanges || options.seen == mark || options.correction?.isEmpty == false
+    if !changes.isEmpty, !isAgreed { throw .repeatsChanges(changes, mark: mark) }
     let dependents = OutputReaders(of: rerun, in: state)
     readers = dependents.tasks
-    if let place = dependents.skips.filter({ !state.index.guards(in: $0).isEmpty }).map(\.path)
-      .min()
+    if !options.overrides.contains(.skippedGuard),
+      let place = dependents.skips.filter({ !state.index.guards(in: $0).isEmpty }).map(\.path)
+        .min()
     {
       throw .bypassesGuard(place, rerun: rerun[0].step)
     }

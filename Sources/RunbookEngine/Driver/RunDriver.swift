@@ -44,7 +44,7 @@ package actor RunDriver {
     self.secrets = SecretKeeper(context, run, vault: vault)
     hosts = HostConnections(context, run)
     inquiries = InquiryTracker(context, run, self.secrets, hosts)
-    uploads = UploadTracker(context, run, inquiries, kept: opening.keptUploads)
+    uploads = UploadTracker(context, run, inquiries)
     self.files = ProposedFiles(context, run)
     output = OutputCollector(context, run, self.secrets, hosts)
     attempts = AttemptTracker(context, run, self.secrets, hosts, uploads, output)

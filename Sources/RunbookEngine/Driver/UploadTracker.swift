@@ -18,15 +18,11 @@ final class UploadTracker {
   private var uploads: [AttemptKey: Upload] = [:]
   /// The slots whose checksum this owner has journaled.
   private var ownPins: Set<FileSlot> = []
-  /// The finished uploads whose old content an operator has accepted.
-  private let kept: Set<TaskID>
   private let context: DriverContext
   private let run: RunRecorder
   private let inquiries: InquiryTracker
 
-  init(_ context: DriverContext, _ run: RunRecorder, _ inquiries: InquiryTracker, kept: Set<TaskID>)
-  {
-    self.kept = kept
+  init(_ context: DriverContext, _ run: RunRecorder, _ inquiries: InquiryTracker) {
     self.context = context
     self.run = run
     self.inquiries = inquiries
@@ -183,9 +179,7 @@ final class UploadTracker {
           && run.state.fileSlot(of: id, path: slot.path) == slot
       }
       // A standby's copy of the file may simply be an older one.
-      if isBeingSent || context.options.isStandby || run.state.isBound(slot, apartFrom: kept) {
-        return fixed
-      }
+      if isBeingSent || context.options.isStandby || run.state.isBound(slot) { return fixed }
     }
     if run.state.differsFromOtherBatches(digest, of: upload.task, path: slot.path) {
       context.observe(

@@ -161,6 +161,7 @@ package struct ClosingText {
     case .rollbackPastPointOfNoReturn: return NoReturnText(state, commands: commands).overrideHint
     case .recheck(let names):
       return offer("A resume may run \(Words.list(names)) again. To repeat only the checks")
+    case .finishedByHand(let names): return offer("If you finish \(Words.list(names)) by hand")
     case .skipRollback where state.reinstated.contains { state.tasks[$0]?.hasFailed == true }:
       return offer("To roll back without that temporary change")
     case .skipRollback: return offer("To leave that change in place and continue")

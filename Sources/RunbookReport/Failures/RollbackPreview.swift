@@ -43,6 +43,7 @@ package struct RollbackPreview: Hashable, Sendable {
 
   package init(_ state: RunState) {
     let tasks = Dictionary(grouping: state.tasks.values, by: \.id.step)
+    let skipped = Set(state.skippedRollbacks)
     for step in state.index.steps {
       let own = (tasks[step.path] ?? []).sorted { $0.id.description < $1.id.description }
       if let point = step.pointOfNoReturn, !state.isNoReturnOverridden {
@@ -53,7 +54,9 @@ package struct RollbackPreview: Hashable, Sendable {
         )
       }
       for task in own {
-        if let by = task.rollbackSkippedBy { add(.skipped, [task.id], "skipped by \(by)", state) }
+        if let by = task.rollbackSkippedBy, skipped.contains(task.id) {
+          add(.skipped, [task.id], "skipped by \(by)", state)
+        }
         if let doubt = task.doubt,
           task.undo != .none || !step.canBeUndoneAsItIs || doubt.mayBeRunning
         {

@@ -17,8 +17,10 @@ package enum NextCommand: Hashable, Sendable {
   case rerun([String])
   case accept([String])
   case skipRollback([String])
-  /// `--accept` for failed steps.
+  /// `--accept` for tasks that have failed only their checks.
   case recheck([String])
+  /// `--accept` for tasks whose action has failed.
+  case finishedByHand([String])
   case rewind(to: String)
   case rollback
   case rollbackWithout([String])
@@ -48,7 +50,8 @@ extension Commands {
     case .resumeCopy(let place): Commands(stateFlags: ["--state", place]).resume(run)
     case .rerun(let names): resume(state, flags("--rerun", names))
     case .rewind(let step): resume(state, flags("--rewind-to", [step]))
-    case .accept(let names), .recheck(let names): resume(state, flags("--accept", names))
+    case .accept(let names), .recheck(let names), .finishedByHand(let names):
+      resume(state, flags("--accept", names))
     case .skipRollback(let names): resume(state, flags("--skip-rollback", names))
     case .rollback: rollback(run)
     case .rollbackWithout(let hosts): rollback(run + Self.without(hosts))
@@ -89,6 +92,10 @@ extension ReportWords {
     case .resumeAnswering: self("approve and continue", "répondre oui et reprendre")
     case .rerun: self("start it again", "le relancer")
     case .accept: self("accept it as done", "le considérer comme fait")
+    case .finishedByHand:
+      self(
+        "continue, once you have done that work by hand",
+        "continuer, une fois ce travail fait à la main")
     case .recheck: self("repeat only the checks", "ne refaire que les vérifications")
     case .rewind(let step): self("go back to \(step)", "revenir à \(step)")
     case .skipRollback: self("leave that change in place", "laisser ce changement en place")

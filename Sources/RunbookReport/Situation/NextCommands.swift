@@ -128,10 +128,19 @@ package struct NextCommands: Sendable {
 
   /// For failed steps whose checks can tell whether someone has finished them.
   private static func accepting(_ state: RunState) -> [NextCommand] {
-    let steps = ByHand.tasks(in: state).map(\.step).withoutRepeats.filter {
-      state.index.step($0)?.checks.contains { $0.isVerdict != true } == true
+    let all = ByHand.tasks(in: state).filter {
+      state.index.step($0.step)?.checks.contains { $0.isVerdict != true } == true
     }
-    return steps.isEmpty ? [] : [.recheck(steps.map { state.commandName(of: TaskID($0)) })]
+    let acted = all.filter { ByHand.hasActed($0, in: state) }
+    let failed = all.filter { !ByHand.hasActed($0, in: state) }
+    // A check may well hold on a host whose action has failed, so one command never covers both.
+    func names(_ ids: [TaskID], apartFrom others: [TaskID]) -> [String] {
+      let mixed = Set(others.map(\.step))
+      return ids.map { state.commandName(of: mixed.contains($0.step) ? $0 : TaskID($0.step)) }
+        .withoutRepeats
+    }
+    return (acted.isEmpty ? [] : [.recheck(names(acted, apartFrom: failed))])
+      + (failed.isEmpty ? [] : [.finishedByHand(names(failed, apartFrom: acted))])
   }
 
   /// For hosts that can't agree on a value without those that have acted on it.

@@ -173,7 +173,7 @@ extension Event {
       self = try .rewindStarted(
         Rewind(places: json("places"), kept: json("kept"), adoption: plan == nil ? nil : Adoption(json), by: json("by")))
     case "rewindEnded": self = .rewindEnded
-    case "resultsKept": self = try .resultsKept(from: json("places"))
+    case "resultsKept": self = try .resultsKept(from: json("places"), files: json("files") ?? [])
     case "taskReinstated": self = try .taskReinstated(json("task"))
     case "checksRetried": self = try .checksRetried(json("task"), by: json("by"))
     case "noReturnOverridden": self = try .noReturnOverridden(by: json("by"), file: json("file"))
@@ -334,7 +334,8 @@ extension JSONWriter {
       fields(of: adoption)
       fields(of: adoption.provenance)
     case .rewindEnded: fields(("event", "rewindEnded"))
-    case .resultsKept(let places): fields(("event", "resultsKept"), ("places", places))
+    case .resultsKept(let places, let files):
+      fields(("event", "resultsKept"), ("places", places), ("files", files.unlessEmpty))
     case .taskReinstated(let task): fields(("event", "taskReinstated"), ("task", task))
     case .checksRetried(let task, let by): fields(("event", "checksRetried"), ("task", task), ("by", by))
     case .noReturnOverridden(let by, let file):

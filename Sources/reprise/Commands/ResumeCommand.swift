@@ -43,7 +43,7 @@ struct ResumeCommand: Command {
 
   @Argument(help: "A run id, id prefix or runbook name.") var run: String?
   @Option(
-    help: ArgumentHelp("A task to run again, finished or in doubt; may be repeated.", valueName: "step[@host]")
+    help: ArgumentHelp("A task to run again: in doubt or, once confirmed, finished; may be repeated.", valueName: "step[@host]")
   )
   var rerun: [String] = []
   @Option(
@@ -60,7 +60,7 @@ struct ResumeCommand: Command {
   var approve: [String] = []
   @Option(
     help: ArgumentHelp(
-      "With --approve, --adopt or a rewind: only if the question or the edit is the one that was shown with this mark.",
+      "With --approve, --adopt, --rerun or a rewind: only if the question or the change is the one that was shown with this mark.",
       valueName: "mark"))
   var seen: String?
   @Flag(help: "Continue with the edited runbook, after showing what changed.")
@@ -86,8 +86,8 @@ struct ResumeCommand: Command {
     if let task = rerun.first(where: accept.contains) {
       throw ValidationError("--rerun and --accept both name \(task): choose one")
     }
-    if seen != nil, !corrects, approve.count != 1 {
-      throw ValidationError("--seen needs --adopt or a single --approve")
+    if seen != nil, !corrects, approve.count != 1, rerun.isEmpty || !approve.isEmpty {
+      throw ValidationError("--seen needs --adopt, --rerun or a single --approve")
     }
   }
 
@@ -157,7 +157,7 @@ struct ResumeCommand: Command {
       rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) }, approved: approve,
       skippedRollbacks: skipRollback.map { TaskName($0) },
       ignoresDrift: ignoreDrift, overrides: overrides, only: only?.sorted(), without: without.hosts,
-      seen: corrects ? nil : seen, correction: correction)
+      seen: corrects ? nil : seen, correction: correction, mayRepeatChanges: consent.confirmsAll)
     let resumed: Result<RunSession, ResumeProblem>
     do {
       resumed = try await RunSession.resume(
@@ -179,7 +179,14 @@ struct ResumeCommand: Command {
     case .failure(.bypassesGuard(let place, let step)):
       throw CommandError.usage(
         "`\(place)` was skipped because of what `\(step)` had found, and has a guard that a rerun would pass by",
-        help: "go back instead: `\(manner.commands.resume(summary.id, " --rewind-to " + Commands.quoted(step)))`")
+        help: "go back instead: `\(manner.commands.resume(summary.id, " --rewind-to " + Commands.quoted(step)))`, "
+          + "or add `--override skipped-guard`")
+    case .failure(.repeatsChanges(let tasks, let mark)):
+      let words = rerun.flatMap { ["--rerun", $0] } + accept.flatMap { ["--accept", $0] }
+      let again = words.map { " " + Commands.quoted($0) }.joined() + otherOptions + " --seen " + mark
+      throw CommandError.usage(
+        "already finished, and not in doubt: " + Words.list(tasks.map(\.description), most: 8),
+        help: "to make those changes a second time: `\(manner.commands.resume(summary.id, again))`")
     case .failure(.isDone): return alreadyDone(summary, manner)
     case .failure(.isRolledBack): throw try await rolledBack(summary, manner, store)
     case .failure(.isClosed):
@@ -340,6 +347,7 @@ private struct GivenOptions: Sendable {
   var without: [String]
   var seen: String?
   var correction: RunCorrection?
+  var mayRepeatChanges: Bool
 
   func of(_ state: RunState) -> ResumeOptions {
     var resumeOptions = ResumeOptions()
@@ -347,6 +355,7 @@ private struct GivenOptions: Sendable {
     resumeOptions.without = without
     resumeOptions.seen = seen
     resumeOptions.rerun = rerun
+    resumeOptions.mayRepeatChanges = mayRepeatChanges
     resumeOptions.accepted = accepted
     resumeOptions.skippedRollbacks = skippedRollbacks
     // A step is named as everywhere else: by its name or its path.
