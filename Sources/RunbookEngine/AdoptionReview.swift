@@ -107,6 +107,20 @@ package struct AdoptionReview: Sendable {
     }.compactMap(adoption.binding.host)
   }
 
+  /// The steps and blocks that the problems are about, wherever the run has reached them.
+  var contradicted: [Instance] {
+    let names = problems.compactMap { problem -> String? in
+      switch problem {
+      case .rolledBack(let name), .rollbackBlock(let name), .rolling(let name), .moved(let name), .redelegated(let name),
+        .neverUndone(let name), .builtUpon(let name), .uncertainHosts(let name), .answerUsed(let name):
+        name
+      case .underway, .inDoubt, .locks, .pointOfNoReturn, .loop, .nameTaken, .hostRenamed, .hostReplaced, .hostReturns, .noValue:
+        nil
+      }
+    }
+    return names.isEmpty ? [] : Stretch.reached(in: state).flatMap(state.index.ancestry).filter { names.contains($0.path) }
+  }
+
   private mutating func findRepeated() {
     guard state.tasks.values.contains(where: \.isUndoneWell) else { return }
     // Steps that start afresh have no tasks yet. If they are kept, the added hosts join them at once.

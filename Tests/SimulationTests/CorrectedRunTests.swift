@@ -216,10 +216,10 @@ struct CorrectedRunTests {
     let actions = try await world.actions { () async throws in
       #expect(try await run.resume(rewind) == .ended(.succeeded))
     }
-    let expected = ["-prepare@local", "prepare@local", "pay 900@db1", "pay 900@db2", "pay 900@db3"]
-    #expect(
-      actions.count == expected.count && zip(actions, expected).allSatisfy { $0.hasSuffix($1) },
-      "\(actions)")
+    // Each script begins with the shell function.
+    let commands = actions.compactMap { $0.split(separator: "\n").last.map(String.init) }
+    #expect(commands.prefix(2) == ["-prepare@local", "prepare@local"])
+    #expect(commands.dropFirst(2).sorted() == ["pay 900@db1", "pay 900@db2", "pay 900@db3"])
   }
 
   @Test func theBatchesAroundAChangeMayLackTheHostThatAsks() async throws {

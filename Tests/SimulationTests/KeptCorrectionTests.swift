@@ -121,6 +121,41 @@ struct KeptCorrectionTests {
     #expect(world.log == ["burn", "try", "-try", "other"].map { $0 + "@local" })
   }
 
+  @Test func aLoopThatHadNoItemsIsNamed() async throws {
+    func text(_ wanted: Bool) -> String {
+      """
+      input wanted = \(wanted)
+      step list when wanted { output items: list = [] from `items` }
+      step put { run `put` rollback `-put` }
+      for item in items { step make { run `make $item` rollback `-make` } } \(Self.gate)
+      """
+    }
+    world.answer("items", "a")
+    let run = try await stopped(text(false))
+    #expect(try await run.resume(run.correction(text(true))) == .ended(.succeeded))
+    #expect(await run.situation.stillChanged.outdated.map(\.step) == ["put", "make"])
+  }
+
+  @Test func anAlternativeThatWasGivenUpIsNamed() async throws {
+    func text(_ tag: String) -> String {
+      """
+      input tag = "\(tag)"
+      step pre { run `pre $tag` rollback `-pre` }
+      first of { phase one { step fit { check `fits` } step use { run `use` rollback `-use` } }
+        phase two { step other { run `other` rollback `-other` } } }
+      \(Self.gate)
+      """
+    }
+    let run = try world.simulate(text("a"), hosts: 2)
+    world.fail("fits@local", "open@local")
+    _ = try await run.drive()
+    world.fail()
+    #expect(
+      try await run.resume(run.correction(text("b"), accept: ["pre"]), accept: ["pre"])
+        == .ended(.succeeded))
+    #expect(await run.situation.stillChanged.outdated.map(\.step) == ["pre", "one", "two/other"])
+  }
+
   @Test func configuredSecretCommandsAreComparedByTheirText() throws {
     func configured(_ command: String) throws -> TestRunbook {
       var runbook = try TestRunbook(#"secret key from env "KEY" step login { check `login $key` }"#)

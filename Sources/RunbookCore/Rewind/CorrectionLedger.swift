@@ -12,6 +12,8 @@ package struct CorrectionLedger: Codable, Sendable {
   package private(set) var formerSites: [AttemptKey: Target] = [:]
   /// The changes whose action and rollback were both edited afterwards. The one may not undo the other.
   private(set) var rewritten: Set<TaskID> = []
+  /// The tasks that a rewind has kept although they had failed. When the run comes to them, only their checks run.
+  private(set) var unproven: Set<TaskID> = []
   /// Results and decided conditions from before a correction, which the run has kept.
   package private(set) var outdatedTasks: Set<TaskID> = []
   package private(set) var outdatedDecisions: Set<Instance> = []
@@ -28,9 +30,10 @@ package struct CorrectionLedger: Codable, Sendable {
       self.rewind?.adoption = nil
     case .rollbackStarted(Instance("")): (rewind, pendingAdoption) = (nil, nil)
     case .adopted: pendingAdoption = nil
+    case .checksRetried(let id, _): unproven.remove(id)
     case .rollbackTaskEnded(let id, .done), .rollbackTaskEnded(let id, .doneByCheck): update(id)
     case .scopeEntered(let place), .scopeLeftOut(let place), .stepLeftOut(let place),
-      .stepStarted(let place, _):
+      .stepStarted(let place, _), .scopeReopened(let place):
       if !outdatedDecisions.isEmpty { outdatedDecisions.remove(place) }
     default: break
     }
@@ -65,6 +68,7 @@ package struct CorrectionLedger: Codable, Sendable {
   mutating func forget(_ past: Forgetting) {
     formerSites.merge(past.sites) { $1 }
     rewritten.subtract(past.attempts.keys)
+    unproven = unproven.subtracting(past.attempts.keys).union(past.unproven)
     outdatedTasks = outdatedTasks.subtracting(past.attempts.keys).union(past.kept)
     outdatedDecisions.subtract(past.places)
     earlierAttempts.merge(past.attempts.filter { $0.value > 0 }, uniquingKeysWith: +)
@@ -75,6 +79,7 @@ package struct CorrectionLedger: Codable, Sendable {
   mutating func rename(_ new: StepRenaming) {
     outdatedTasks = Set(outdatedTasks.map { new($0) })
     rewritten = Set(rewritten.map { new($0) })
+    unproven = Set(unproven.map { new($0) })
     outdatedDecisions = Set(outdatedDecisions.map { Instance(new($0.path), batch: $0.batch) })
     earlierAttempts = Dictionary(earlierAttempts.map { (new($0), $1) }, uniquingKeysWith: +)
   }

@@ -4,8 +4,9 @@ struct Forgetting {
   /// The tasks to drop, each with the number of its attempts.
   private(set) var attempts: [TaskID: Int] = [:]
   private(set) var sites: [AttemptKey: Target] = [:]
-  /// The tasks that are not to run again. One that has failed repeats its checks.
   private(set) var kept: Set<TaskID> = []
+  /// Those of them that had failed.
+  private(set) var unproven: Set<TaskID> = []
   /// The steps and blocks whose conditions, hosts, iterations and rollbacks are decided again.
   private(set) var places: Set<Instance> = []
   private(set) var remainders: [Remainder] = []
@@ -17,10 +18,11 @@ struct Forgetting {
 
   init(_ rewind: Rewind, in state: RunState) {
     let stretch = Stretch(from: rewind.places, in: state.index)
-    kept = Set(
-      rewind.kept.filter {
-        state.tasks[$0].map { $0.hasSucceeded || $0.hasFailed && $0.isTouched } == true
-      })
+    let named = rewind.kept.compactMap { state.tasks[$0] }
+    unproven = Set(
+      named.filter { $0.hasFailed && $0.isTouched || state.corrections.unproven.contains($0.id) }
+        .map(\.id))
+    kept = unproven.union(named.filter(\.hasSucceeded).map(\.id))
     for task in stretch.tasks(in: state) where !kept.contains(task.id) {
       attempts[task.id] = task.attempts.count
       for key in task.attempts { sites[key] = state.site(of: task.id) }

@@ -61,8 +61,14 @@ extension Stretch {
     }
   }
 
-  /// The phases that the run has entered because their condition held.
-  func entries(in state: RunState) -> Set<Instance> { state.enteredScopes.filter(contains) }
+  /// What the run has decided without leaving a result: conditions, empty loops, and alternatives that it gave up.
+  func decisions(in state: RunState) -> Set<Instance> {
+    let given = state.rollbacks.keys.filter {
+      index.node(named: $0.path).map(index.isAlternative) == true
+    }
+    let empty = state.iterations.filter(\.value.isEmpty).keys
+    return skips(in: state).union(state.enteredScopes.union(given).union(empty).filter(contains))
+  }
 
   /// The steps and phases that the run has skipped.
   func skips(in state: RunState) -> Set<Instance> {

@@ -216,13 +216,15 @@ package struct RunState: Sendable {
     case .rewindStarted(let rewind):
       let stretch = Stretch(from: rewind.places, in: index)
       parts.owner.dropRechecks(of: owner.toRecheck.filter { stretch.contains($0.instance) })
-    case .rewindEnded: if let rewind = corrections.rewind { forget(Forgetting(rewind, in: self), at: time) }
+    case .rewindEnded: if let rewind = corrections.rewind { forget(Forgetting(rewind, in: self)) }
     case .resultsKept(let places, let corrected):
       parts.scopeLedger.forget([], files: files.keys.filter { corrected.contains($0.path) })
       let stretch = Stretch(from: places, in: index)
-      parts.corrections.keep(CorrectionLedger.results(in: stretch, of: self), decisions: stretch.skips(in: self).union(stretch.entries(in: self)))
+      parts.corrections.keep(CorrectionLedger.results(in: stretch, of: self), decisions: stretch.decisions(in: self))
     case .taskReinstated(let id): parts.taskLedger.reinstate(id)
-    case .checksRetried(let id, _): retryChecks(of: id, at: time)
+    case .checksRetried(let id, _):
+      let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
+      parts.taskLedger.update(id) { $0.retryChecks(rereading: outputs, at: time) }
     case .noReturnOverridden, .runCopied, .featureUsed: break
     case .doubtSettled(let id, let decision, let by):
       retireAttempts(of: id)
@@ -348,13 +350,8 @@ package struct RunState: Sendable {
     askAgain()
   }
 
-  private mutating func retryChecks(of id: TaskID, at time: Timestamp) {
-    let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
-    parts.taskLedger.update(id) { $0.retryChecks(rereading: outputs, at: time) }
-  }
-
-  private mutating func forget(_ past: Forgetting, at time: Timestamp) {
-    for id in past.kept where tasks[id]?.hasFailed == true { retryChecks(of: id, at: time) }
+  private mutating func forget(_ past: Forgetting) {
+    for id in past.unproven { parts.taskLedger.reopen(id, in: index) }
     let dropped = Set(past.attempts.keys)
     let steps = Set(dropped.map(\.step))
     parts.outputLedger.forget(past.slots, keeping: past.earlierWriters.flatMap { Forgetting.slots(of: $0, in: self) })

@@ -73,6 +73,10 @@ struct TaskScheduler {
       return .active
     }
     if let outcome = pass.state.outcomeWithoutHost(id) { return pass.end(id, outcome) }
+    if pass.state.corrections.unproven.contains(id) {
+      pass.record(.checksRetried(id, by: pass.state.owner.name))
+      return .active
+    }
     for (when, environment, place) in pass.state.conditionsMissed(by: id) {
       if case .success(false) = pass.state.decide(when, environment: environment, at: place) {
         return pass.end(id, .satisfied)

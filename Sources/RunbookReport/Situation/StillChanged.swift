@@ -32,7 +32,13 @@ package struct StillChanged: Sendable {
       return task?.hasFailed != true || state.index.step(id.step)?.apply == nil
     }
     dropped = DroppedTasks.all(in: state)
-    let skips = state.corrections.outdatedDecisions.map { TaskID($0.path, batch: $0.batch) }
+    // A loop has no name of its own.
+    let skips = state.corrections.outdatedDecisions.flatMap { place in
+      let loop = state.index.node(named: place.path).flatMap {
+        state.index[$0].loop == nil ? nil : $0
+      }
+      return (loop.map(state.index.paths) ?? [place.path]).map { TaskID($0, batch: place.batch) }
+    }
     func rank(_ id: TaskID) -> (Int, String) {
       (state.index.node(named: id.step) ?? .max, id.description)
     }
