@@ -64,14 +64,17 @@ final class LoopbackEngine {
     if !isQuiet { throw TestFailure("a script or a supervisor outlives its engine") }
   }
 
+  /// - Parameter started: is told the process.
   @discardableResult
-  func reprise(_ arguments: [String], crashAfter event: Int? = nil) async throws
-    -> RepriseProcess.Result
-  {
+  func reprise(
+    _ arguments: [String], crashAfter event: Int? = nil, started: (pid_t) -> Void = { _ in }
+  ) async throws -> RepriseProcess.Result {
     var environment = ["XDG_STATE_HOME": directory, "SSH_CONNECTION": "", "TOKEN": "a-long-token"]
     environment["REPRISE_CRASH_AFTER_EVENT"] = event.map(String.init)
     let all = arguments + ["--state", "\(directory)/state"]
-    return try await RepriseProcess(all, in: directory, environment: environment).wait()
+    let process = try RepriseProcess(all, in: directory, environment: environment)
+    started(process.pid)
+    return try await process.wait()
   }
 
   /// Runs a command that drives the run. Throws if it ends in a way that no such command should.

@@ -5,6 +5,7 @@
 struct Chore: Hashable, Sendable {
   enum Kind: Sendable {
     case deploy, migrate, directory, put, irreversible, point, read, list, require, confirm
+    case write, upload
   }
 
   enum Drain: Sendable { case none, own, delegated }
@@ -39,7 +40,7 @@ struct Chore: Hashable, Sendable {
   var id: Int
   var kind: Kind
   var isLocal = false
-  /// Of the database, directory or cell. The rollback names it too.
+  /// Of the database, directory, file or cell. The rollback names it too.
   var name = Word.literal("a")
   var value = Word.literal("a")
   var source: Source?
@@ -50,8 +51,14 @@ struct Chore: Hashable, Sendable {
   var check = 0
   var hasUnless = false
   var drain = Drain.none
+  /// Whether a service loads its file.
+  var hasApply = false
+  var isInPart = false
+  var isRenamed = false
 
   var words: [Word] { [name, value] + (condition.map { [$0.word] } ?? []) }
   var dependencies: [Int] { words.compactMap(\.chore) + (source.map { [$0.chore] } ?? []) }
-  var writesCells: Bool { [.deploy, .migrate, .directory, .put, .irreversible].contains(kind) }
+  var changesFile: Bool { kind == .write || kind == .upload }
+  var hasName: Bool { changesFile || [.migrate, .directory, .put, .irreversible].contains(kind) }
+  var writesCells: Bool { hasName || kind == .deploy }
 }

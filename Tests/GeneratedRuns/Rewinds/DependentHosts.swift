@@ -1,6 +1,5 @@
 import Synchronization
 
-@testable import RunbookCore
 @testable import RunbookRehearsal
 
 /// Runs the scripts of a `RewindRunbook`, and tells what they did. A class, because the fleet and the trial share it.
@@ -19,11 +18,17 @@ final class DependentHosts: Sendable {
     /// The end of a drain is no rollback in that sense: it also happens going forward.
     var isRollback: Bool { verb.hasPrefix("un") && verb != "undrain" }
 
-    /// The name of its step, if it is an action or reads an output.
-    var step: String? {
-      let others = ["has", "healthy", "migrated", "permits", "fits"]
-      let name = ["show": "read", "items": "list"][verb] ?? verb
-      return verb.hasPrefix("un") || others.contains(verb) ? nil : "\(name)-\(place.chore)"
+    /// Actions and rollbacks both cause these.
+    var followsOthers: Bool { verb == "reload" || verb.hasSuffix("drain") }
+
+    fileprivate var isProbe: Bool {
+      ["has", "already", "healthy", "migrated", "permits", "fits", "show", "items"].contains(verb)
+    }
+
+    /// How the name of its step begins, if it is an action or reads an output.
+    var title: String? {
+      ["show": "read", "items": "list"][verb]
+        ?? (isProbe || verb == "reload" || verb.hasPrefix("un") ? nil : verb)
     }
 
     var description: String {
@@ -34,7 +39,11 @@ final class DependentHosts: Sendable {
 
   /// Happens once, to the script that has so many before it.
   struct Trouble: Sendable {
-    enum Kind: Sendable { case failsAtOnce, failsAfterwards, powerCut }
+    enum Kind: Hashable, Sendable {
+      case failsAtOnce, failsAfterwards, powerCut
+      /// The script itself succeeds.
+      case outage(of: String)
+    }
 
     var kind: Kind
     var countdown: Int
@@ -48,66 +57,56 @@ final class DependentHosts: Sendable {
     /// The chores in a `first of`. A failure there would rightly lead to other hosts than a fresh run's.
     var spared: Set<Int> = []
     var isOpen = true
+    var unreachable: String?
+    /// Where a file has changed that its service has yet to load.
+    var owed: Set<HostCells.Place> = []
     /// A planted fault: this verb reports success and does nothing.
     var idleVerb: String?
   }
 
   let world = Mutex(World())
 
-  func run(_ call: SimulatedFleet.Call) -> SimulatedFleet.Result {
-    let lines = call.script.split(separator: "\n")
-    let words = (lines.last ?? "").split(separator: " ").filter { !$0.hasPrefix("#") }.map { word in
-      let definition = word == "$(chosen)" ? lines.last { $0.hasPrefix("chosen()") } : nil
-      return (definition?.split(separator: " ")[3] ?? word).split(separator: "/").map {
-        $0.hasPrefix("$") ? call.value(of: String($0.dropFirst())) ?? "UNSET" : String($0)
-      }.joined(separator: "/")
-    }
+  /// - Parameter words: `VERB CHORE[/ITEM] WORD…`
+  func run(_ words: [String], on host: String) -> SimulatedFleet.Result {
     let number = words[1].prefix(while: \.isNumber)
     let place = HostCells.Place(
-      chore: Int(number) ?? 0, host: call.host == "lb" ? call.values["host"] ?? "" : call.host,
-      scope: String(words[1].dropFirst(number.count)))
-    return world.withLock { world in
-      if words[0] == "opened" { return .init(status: world.isOpen ? 0 : 1) }
-      let deed = Deed(
-        verb: words[0], words: Array(words.dropFirst(2)), place: place,
-        drained: world.cells.drained, wasStopped: world.cells.isStopped(place))
-      return world.perform(deed, call)
-    }
+      chore: Int(number) ?? 0, host: host, scope: String(words[1].dropFirst(number.count)))
+    return world.withLock { $0.perform(words[0], Array(words.dropFirst(2)), at: place) }
   }
 }
 
 extension DependentHosts.World {
-  fileprivate mutating func perform(_ begun: DependentHosts.Deed, _ call: SimulatedFleet.Call)
+  mutating func perform(_ verb: String, _ words: [String], at place: HostCells.Place)
     -> SimulatedFleet.Result
   {
-    var deed = begun
-    let trouble = troubleDue(for: deed, call)
+    if verb == "opened" { return .init(status: isOpen ? 0 : 1) }
+    var deed = DependentHosts.Deed(
+      verb: verb, words: words, place: place, drained: cells.drained,
+      wasStopped: cells.isStopped(place))
+    let trouble = troubleDue(for: deed)
     let before = cells.values
-    var output: String? = deed.verb == idleVerb ? "" : nil
-    if trouble != .failsAtOnce, output == nil {
-      output = cells.execute(deed.verb, deed.words, at: deed.place)
-    }
-    let fails = output == nil || trouble != nil && trouble != .powerCut
-    deed.hasFailed = fails && call.probe?.stage != .unless
+    var output: String? = verb == idleVerb ? "" : nil
+    if trouble != .failsAtOnce, output == nil { output = cells.execute(verb, words, at: place) }
+    let fails = output == nil || trouble == .failsAtOnce || trouble == .failsAfterwards
+    deed.hasFailed = fails && verb != "already"
     deed.hasChanged = cells.values != before
     deeds.append(deed)
     if fails { return .init(status: 1) }
     // Some actions take a while, so that a correction can find them running.
     var result = SimulatedFleet.Result(
-      output: output ?? "", looks: call.probe == nil && deed.place.chore.isMultiple(of: 4) ? 2 : 0)
+      output: output ?? "", looks: !deed.isProbe && place.chore.isMultiple(of: 4) ? 2 : 0)
     result.isCutShort = trouble == .powerCut
     return result
   }
 
-  private mutating func troubleDue(for deed: DependentHosts.Deed, _ call: SimulatedFleet.Call)
-    -> DependentHosts.Trouble.Kind?
-  {
-    guard let due = trouble, !spared.contains(deed.place.chore), call.probe?.stage != .unless
+  private mutating func troubleDue(for deed: DependentHosts.Deed) -> DependentHosts.Trouble.Kind? {
+    guard let due = trouble, !spared.contains(deed.place.chore), deed.verb != "already"
     else { return nil }
     trouble?.countdown -= 1
     guard due.countdown == 0 else { return nil }
     (trouble, hasHadTrouble) = (nil, true)
-    let canLosePower = call.probe == nil && call.host != "local"
+    if case .outage(let host) = due.kind { unreachable = host }
+    let canLosePower = !deed.isProbe && deed.place.host != "local"
     return due.kind == .powerCut && !canLosePower ? .failsAfterwards : due.kind
   }
 }

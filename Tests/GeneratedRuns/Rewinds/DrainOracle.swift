@@ -3,21 +3,26 @@ struct DrainOracle {
   /// The drains of its own block that each change was made in.
   private var surrounding: [HostCells.Place: Set<HostCells.Place>] = [:]
 
-  /// - Parameter waived: the chores of which the operator has kept or left a part.
-  mutating func complaint(about deed: DependentHosts.Deed, _ lineage: Lineage, waived: Set<Int>)
-    -> String?
-  {
+  /// - Parameters:
+  ///   - waived: the chores of which the operator has kept or left a part.
+  ///   - leftBehind: hosts that may stay drained.
+  mutating func complaint(
+    about deed: DependentHosts.Deed, _ lineage: Lineage, waived: Set<Int>, leftBehind: Set<String>
+  ) -> String? {
     let place = deed.place
     guard deed.hasChanged, !waived.contains(place.chore), let chore = lineage.chores[place.chore],
       let block = lineage.blocks[place.chore]
     else { return nil }
     switch deed.verb {
+    case "reload": return nil
     case "undrain": return deed.wasStopped ? "the node is stopped" : nil
     case "drain":
       // Under `continue` a failed host stays drained while the next batch begins.
-      guard let most = block.batchesAtOnce, block.policy != .continue else { return nil }
+      guard let most = lineage.mostHostsAtOnce[block.id], block.policy != .continue else {
+        return nil
+      }
       let others = Set(deed.drained.filter { $0.chore == place.chore }.map(\.host))
-        .subtracting([place.host])
+        .subtracting(leftBehind).subtracting([place.host])
       return others.count < most ? nil : "\(others.sorted()) are drained too"
     default: break
     }

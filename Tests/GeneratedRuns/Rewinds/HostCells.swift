@@ -15,6 +15,8 @@ struct HostCells: Sendable {
   }
 
   private(set) var values: [Key: String] = [:]
+  /// The versions of each file, oldest first, with the tasks that wrote them.
+  private var histories: [Key: [(task: String, content: String)]] = [:]
 
   var drained: Set<Place> { Set(values.keys.filter { $0.name == "drained" }.map(\.place)) }
 
@@ -52,7 +54,20 @@ struct HostCells: Sendable {
     case "unfill": self[place, "file " + name] = nil
     case "put": self[place, "cell " + name] = value(words.dropFirst(), at: place)
     case "unput": self[place, "cell " + name] = nil
-    case "has": holds = self[place, "cell " + name] == value(words.dropFirst(), at: place)
+    case "has", "already":
+      holds = self[place, "cell " + name] == value(words.dropFirst(), at: place)
+    case "write":
+      let key = Key(place: place, file: name)
+      if values[key] != words[2] { histories[key, default: []].append((words[1], words[2])) }
+      values[key] = words[2]
+    case "unwrite":
+      let key = Key(place: place, file: name)
+      histories[key]?.removeAll { $0.task == words[1] }
+      values[key] = histories[key]?.last?.content
+    case "reload":
+      let files = values.filter { $0.key.place == place && $0.key.isFile }
+        .map { "\($0.key.name)=\($0.value)" }
+      self[place, "loaded"] = files.isEmpty ? nil : files.sorted().joined(separator: " ")
     case "burn": self[place, "ashes " + name] = "yes"
     case "show": return value(words[...], at: place)
     case "items": return name + "\nx\n"
@@ -60,6 +75,11 @@ struct HostCells: Sendable {
     default: holds = false
     }
     return holds ? "" : nil
+  }
+
+  /// For hosts whose files are real.
+  mutating func replaceFiles(with contents: [Key: String]) {
+    values = values.filter { !$0.key.isFile }.merging(contents) { $1 }
   }
 
   private subscript(place: Place, name: String) -> String? {
@@ -83,4 +103,20 @@ struct HostCells: Sendable {
     let text = ([words[0]] + read.map { "\($0.key)=\($0.value)" }.sorted()).joined()
     return ["a", "b", "c", "d"][text.utf8.reduce(0) { ($0 * 31 + Int($1)) % 1009 } % 4]
   }
+}
+
+extension HostCells.Key {
+  fileprivate init(place: HostCells.Place, file: String) {
+    self.init(place: place, name: "content " + file)
+  }
+
+  /// Of a file named `CHORE,HOST,NAME[,ITEM]`; nil for any other.
+  init?(fileName: some StringProtocol) {
+    let parts = fileName.split(separator: ",").map { String($0) }
+    guard parts.count >= 3, let chore = Int(parts[0]) else { return nil }
+    let scope = parts.dropFirst(3).map { "/" + $0 }.joined()
+    self.init(place: .init(chore: chore, host: parts[1], scope: scope), file: parts[2])
+  }
+
+  fileprivate var isFile: Bool { name.hasPrefix("content ") }
 }

@@ -3,11 +3,16 @@ struct Lineage {
   private(set) var chores: [Int: Chore] = [:]
   /// By its own number, and by those of its chores.
   private(set) var blocks: [Int: RewindRunbook.Block] = [:]
+  /// For each `rolling`, in its widest version.
+  private(set) var mostHostsAtOnce: [Int: Int] = [:]
   private var dependencies: [Int: Set<Int>] = [:]
 
   mutating func add(_ runbook: RewindRunbook) {
     for block in runbook.blocks {
       blocks[block.id] = block
+      if let batches = block.batchesAtOnce, let size = block.batchSizes.max() {
+        mostHostsAtOnce[block.id] = max(batches * size, mostHostsAtOnce[block.id] ?? 0)
+      }
       dependencies[block.id, default: []].formUnion(block.dependencies)
       for chore in block.chores {
         (chores[chore.id], blocks[chore.id]) = (chore, block)

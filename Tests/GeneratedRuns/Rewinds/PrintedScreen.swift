@@ -1,9 +1,14 @@
+@testable import RunbookCore
+@testable import RunbookEngine
+
 /// What one command has printed, and how it has exited. The operator and the oracle know nothing else of the engine.
 struct PrintedScreen: Sendable {
   enum Exit: Sendable {
     case succeeded, rolledBack, stopped, killed
     /// A rollback has failed, or something is in doubt.
     case stuck
+    /// A host is unreachable, or postponed by `--limit`.
+    case waitsForHosts
     /// These two have changed nothing.
     case asksToChoose, refused
   }
@@ -49,4 +54,21 @@ struct PrintedScreen: Sendable {
     guard let parts = step?.split(separator: "-"), parts.count == 2 else { return nil }
     return Int(parts[1])
   }
+}
+
+extension PrintedScreen.Exit {
+  init(_ status: RunSummary.State) {
+    self =
+      switch status {
+      case .ended(.succeeded): .succeeded
+      case .ended(.rolledBack): .rolledBack
+      case .ended(.rollbackFailed), .stopped(.inDoubt): .stuck
+      case .stopped(.hostUnreachable), .stopped(.detached): .waitsForHosts
+      case .interrupted: .killed
+      default: .stopped
+      }
+  }
+
+  /// Whether a rewind or a rollback may be left unfinished.
+  var interrupts: Bool { self == .killed || self == .stuck || self == .waitsForHosts }
 }

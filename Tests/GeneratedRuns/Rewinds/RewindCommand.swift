@@ -7,13 +7,13 @@ struct RewindCommand: Hashable, Sendable, CustomStringConvertible {
   private static let flags: Set = ["--adopt", "--rewind", "--yes", "--past-point-of-no-return"]
   private static let options: Set = [
     "--rewind-to", "--rerun", "--accept", "--skip-rollback", "--approve", "--seen", "--input",
-    "--override",
+    "--override", "--without", "--limit", "--state", "--identity", "--known-hosts",
   ]
 
   /// Without `reprise`.
   let words: [String]
 
-  /// - Throws: if it has an option that `RewindVenue` would silently ignore.
+  /// - Throws: if it has an option that `SimulatedRewinds` would silently ignore.
   init(_ line: some StringProtocol) throws {
     words = line.split(separator: " ").map { String($0.filter { $0 != "'" }) }
     for word in words where word.hasPrefix("--") {
@@ -33,6 +33,14 @@ struct RewindCommand: Hashable, Sendable, CustomStringConvertible {
 
   func values(of option: String) -> [String] {
     zip(words, words.dropFirst()).filter { $0.0 == option }.map(\.1)
+  }
+
+  func hosts(of option: String) -> [String] {
+    values(of: option).flatMap { $0.split(separator: ",").map(String.init) }
+  }
+
+  func adding(_ options: String) throws -> RewindCommand {
+    try RewindCommand((words + [options]).joined(separator: " "))
   }
 
   func tasks(of option: String) -> [TaskName] { values(of: option).map { TaskName($0) } }

@@ -14,6 +14,7 @@ struct RewindOracle {
   private(set) var waived: Set<Int> = []
   /// Whether the run has gone on with an edit without a rewind.
   private(set) var hasKept = false
+  private(set) var outages = Outages()
   /// Edited without a rewind. As documented, a rollback then runs the new code for the old change.
   private var recoded: Set<Int> = []
   private var drains = DrainOracle()
@@ -42,14 +43,18 @@ struct RewindOracle {
   ) {
     if command.rewinds || command.verb == "rollback" { mayUndo = true }
     if command.readsRunbook { adopt(file, isRewinding: command.rewinds) }
+    runbook.payload = file.payload
+    outages.leftBehind.formUnion(command.hosts(of: "--without"))
     // Without a correction, `--accept` settles a doubt or repeats a check, and waives nothing.
     let names =
       command.values(of: "--skip-rollback")
       + (command.corrects ? command.values(of: "--accept") : [])
     waived = lineage.following(waived.union(names.compactMap(PrintedScreen.chore(of:))))
     for deed in deeds { judge(deed) }
-    if screen.exit != .killed, screen.exit != .stuck { mayUndo = false }
+    if !screen.exit.interrupts { mayUndo = false }
   }
+
+  mutating func noteOutage() { outages.hasHappened = true }
 
   private mutating func adopt(_ edited: RewindRunbook, isRewinding: Bool) {
     if !isRewinding {
@@ -66,7 +71,9 @@ struct RewindOracle {
   }
 
   private mutating func judge(_ deed: DependentHosts.Deed) {
-    if let complaint = drains.complaint(about: deed, lineage, waived: waived) {
+    if let complaint = drains.complaint(
+      about: deed, lineage, waived: waived, leftBehind: outages.leftBehind)
+    {
       add(.drain, "\(deed), but \(complaint)")
     }
     if deed.verb == "burn", beforePoint == nil {
@@ -80,7 +87,7 @@ struct RewindOracle {
       if !mayUndo, !(hasPolicy && hasSeenFailure) { add(.unasked, "\(deed)") }
       if beforePoint?.contains(deed.place) == true { add(.pointOfNoReturn, "\(deed)") }
       changed.remove(deed.place)
-    } else if deed.hasChanged, !deed.verb.hasSuffix("drain") {
+    } else if deed.hasChanged, !deed.followsOthers {
       changed.insert(deed.place)
     }
     hasSeenFailure = hasSeenFailure || deed.hasFailed
@@ -88,31 +95,42 @@ struct RewindOracle {
 
   /// - Parameter named: by the closing lines.
   mutating func judgeSuccess(_ cells: HostCells, named: Set<Int>, against fresh: FreshRun) {
+    let affected = outages.affected(in: lineage)
     guard fresh.hasSucceeded else {
       let guards = fresh.deeds.filter {
         $0.hasFailed && $0.verb == "permits" && lineage.blocks[$0.place.chore]?.fit == nil
       }
       if guards.isEmpty { add(.fresh, "a fresh run fails: \(fresh.deeds.filter(\.hasFailed))") }
-      if let passed = guards.first(where: { !waived.contains($0.place.chore) }) {
+      let passed = guards.first {
+        !waived.union(affected).contains($0.place.chore) && !outages.concerns($0.place)
+      }
+      if let passed {
         add(.requirement, "in a fresh run, \(passed)")
       }
       return
     }
-    if let difference = difference(cells, from: fresh.cells, but: named) { add(.fresh, difference) }
+    let excused = lineage.following(named).union(affected)
+    let found = difference(cells, from: fresh.cells) {
+      excused.contains($0.chore) || outages.concerns($0)
+    }
+    if let found { add(.fresh, found) }
   }
 
   mutating func judgeRollback(_ cells: HostCells, named: Set<Int>) {
-    if let difference = difference(cells, from: HostCells(), but: named.union(recoded)) {
-      add(.restored, difference)
+    let excused = lineage.following(named.union(recoded))
+    let found = difference(cells, from: HostCells()) {
+      excused.contains($0.chore) || outages.leftBehind.contains($0.host)
     }
+    if let found { add(.restored, found) }
   }
 
-  private func difference(_ cells: HostCells, from expected: HostCells, but named: Set<Int>)
+  private func difference(
+    _ cells: HostCells, from expected: HostCells, but isExcused: (HostCells.Place) -> Bool
+  )
     -> String?
   {
-    let excused = lineage.following(named)
-    return Set(cells.values.keys).union(expected.values.keys)
-      .filter { cells.values[$0] != expected.values[$0] && !excused.contains($0.place.chore) }
+    Set(cells.values.keys).union(expected.values.keys)
+      .filter { cells.values[$0] != expected.values[$0] && !isExcused($0.place) }
       .map { "\($0) is \(cells.values[$0] ?? "absent"), not \(expected.values[$0] ?? "absent")" }
       .min()
   }

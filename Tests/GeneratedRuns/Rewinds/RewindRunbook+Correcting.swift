@@ -4,17 +4,20 @@ extension RewindRunbook {
   private enum Correction: CaseIterable {
     case input, value, name, check, condition, phaseCondition, shell, list
     case addedChore, addedBlock, removal, order, addedHost, column, refusedValue
+    case batchSizes, stepNames, phaseName, part, payload
   }
 
   /// The next version, and what the operator has changed.
   func corrected(_ choices: inout Choices) -> (runbook: RewindRunbook, what: String) {
+    let before = files()
     while true {
       var next = self
       let correction = choices.pick(
-        from: Correction.allCases + [.input, .input, .input, .input, .refusedValue, .refusedValue])
+        from: Correction.allCases + [.input, .input, .input, .input, .input]
+          + [.refusedValue, .refusedValue, .payload, .payload, .payload, .payload])
       next.make(correction, &choices)
-      guard next.isCoherent, !next.blocks.isEmpty else { continue }
-      if next.text != text || next.givenInputs != givenInputs || next.zones != zones {
+      guard next != self, next.isCoherent, !next.blocks.isEmpty else { continue }
+      if next.inputs == inputs ? next.files() != before : next.givenInputs != givenInputs {
         return (next, "\(correction)")
       }
     }
@@ -53,6 +56,11 @@ extension RewindRunbook {
       guard let guarding = chores.first(where: { $0.kind == .require }) else { break }
       inputs[guarding.value == .input("version") ? "version" : "tag"] = guarding.forbidden
     case .addedHost: if zones.count < 4 { zones.append(choices.pick("a", "b")) }
+    case .batchSizes: blocks[index].batchSizes = choices.pick([1], [2], [1, 2])
+    case .stepNames: blocks[index].chores[position].isRenamed.toggle()
+    case .phaseName: blocks[index].isRenamed.toggle()
+    case .part: blocks[index].chores[position].isInPart.toggle()
+    case .payload: if chores.contains(where: { $0.kind == .upload }) { payload = letter }
     case .column: zones[choices.pick(0, 1)] = letter
     }
   }

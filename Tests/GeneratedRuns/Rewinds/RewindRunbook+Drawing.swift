@@ -4,7 +4,10 @@ extension RewindRunbook {
   init(drawing choices: inout Choices) {
     rollsBack = choices.chance(1, in: 8)
     endsWithQuestion = rollsBack || choices.chance(1, in: 6)
-    if choices.chance(1, in: 6) { zones.append("a") }
+    if choices.chance(1, in: 4) { zones.append("a") }
+    if choices.chance(1, in: zones.count > 2 ? 4 : 16) {
+      limit = hosts.shuffled(using: &choices).dropLast().sorted()
+    }
     // Small runs are fast, and their stories are short.
     let mostTasks = choices.pick(10, 14, 14, 20, 40)
     repeat {
@@ -16,8 +19,9 @@ extension RewindRunbook {
   private var taskCount: Int {
     blocks.flatMap { block in
       block.chores.map { chore in
-        chore.steps(scope: "", isPerHost: false).count * (block.items == nil ? 1 : 2)
-          * (chore.isLocal && block.batchesAtOnce == nil ? 1 : zones.count)
+        chore.steps(scope: "", isPerHost: false, directory: "").count
+          * (block.items == nil ? 1 : 2)
+          * (chore.isLocal && block.batchesAtOnce == nil ? 1 : hosts.count)
       }
     }.reduce(0, +)
   }
@@ -27,6 +31,8 @@ extension RewindRunbook {
     blocks.insert(Block(id: lastID), at: index)
     var block = blocks[index]
     block.batchesAtOnce = choices.pick(nil, nil, nil, nil, 1, 1, 2)
+    block.batchSizes =
+      hosts.count > 2 ? choices.pick([1], [2], [1, 2]) : choices.pick([1], [1], [2])
     if choices.chance(1, in: lists(before: index).isEmpty ? 5 : 2) {
       block.items = items(in: index, &choices)
     }
@@ -47,12 +53,15 @@ extension RewindRunbook {
     lastID += 1
     var chore = Chore(id: lastID, kind: kind(in: blocks[index], &choices))
     chore.isLocal =
-      [.list, .confirm].contains(chore.kind) || chore.kind != .deploy && choices.chance(1, in: 3)
+      [.list, .confirm].contains(chore.kind)
+      || chore.kind != .deploy && !chore.changesFile && choices.chance(1, in: 3)
+    chore.isInPart = choices.chance(1, in: 6)
+    chore.hasApply = choices.chance(1, in: 2)
     chore.value = word(position, index, for: chore, &choices)
     chore.check = choices.pick(0, 1)
     chore.forbidden = choices.pick("b", "c")
     if chore.kind == .deploy { chore.drain = choices.pick(.none, .own, .own, .delegated) }
-    if [.migrate, .directory, .put, .irreversible].contains(chore.kind) {
+    if chore.hasName {
       let name = word(position, index, for: chore, &choices)
       chore.name = name == .group ? chore.name : name
     }
@@ -70,7 +79,7 @@ extension RewindRunbook {
   private func kind(in block: Block, _ choices: inout Choices) -> Chore.Kind {
     let kind: Chore.Kind = choices.pick(
       .deploy, .deploy, .deploy, .migrate, .directory, .put, .put, .put, .irreversible, .point,
-      .read, .read, .read, .list, .require, .require, .confirm)
+      .read, .read, .read, .list, .require, .require, .confirm, .write, .upload)
     // Only there does everything come either before a point or after it.
     let isOrdered = block.shape == .sequence && block.batchesAtOnce ?? 1 == 1
     return kind == .point && !isOrdered || kind == .irreversible && block.fit != nil ? .put : kind

@@ -20,12 +20,14 @@ struct RewindRunbook: Hashable, Sendable {
     var chores: [Chore] = []
     var shape = Shape.sequence
     var items: Items?
-    /// How many batches of one host may be underway; nil without `rolling`.
+    /// How many batches may be underway; nil without `rolling`.
     var batchesAtOnce: Int?
+    var batchSizes = [1]
     var condition: Chore.Condition?
     var policy = Policy.stop
     var isRollingOutermost = false
     var isPhaseOutermost = false
+    var isRenamed = false
 
     var isLoop: Bool { items != nil || batchesAtOnce != nil }
     var fit: Chore.Condition? { if case .firstOf(let fit) = shape { fit } else { nil } }
@@ -38,9 +40,16 @@ struct RewindRunbook: Hashable, Sendable {
     }
   }
 
+  static let name = "test"
+  /// The local file of every `upload`.
+  static let payloadName = "payload"
+
   var blocks: [Block] = []
   /// One for each host.
   var zones = ["a", "b"]
+  /// The hosts of `run --limit`; empty for all.
+  var limit: [String] = []
+  var payload = "a"
   /// What the shell function prints.
   var chosen = Chore.Word.input("tag")
   /// Those that the operator has set.
@@ -51,6 +60,8 @@ struct RewindRunbook: Hashable, Sendable {
   var lastID = 10
 
   var chores: [Chore] { blocks.flatMap(\.chores) }
+  /// Those of the group that take part.
+  var hosts: [String] { limit.isEmpty ? zones.indices.map { "db\($0 + 1)" } : limit }
 
   /// The chores whose results are settled whenever the chore at this position starts.
   func finished(before position: Int, in block: Int) -> (earlier: [Chore], beside: [Chore]) {

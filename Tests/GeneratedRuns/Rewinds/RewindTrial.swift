@@ -2,6 +2,7 @@ import RunbookTestSupport
 
 @testable import RunbookCore
 @testable import RunbookRehearsal
+@testable import RunbookReport
 
 /// One run of a `RewindRunbook`. Whenever it stops, its operator either corrects something or follows a printed command.
 package struct RewindTrial {
@@ -37,7 +38,9 @@ package struct RewindTrial {
   private static let mostCommands = 60
 
   private let cheat: Cheat?
-  private var venue: RewindVenue
+  private var venue: any RewindVenue
+  /// What is on disk.
+  private var file: RewindRunbook
   private var oracle: RewindOracle
   private var choices: Choices
   private var report = Report()
@@ -45,39 +48,56 @@ package struct RewindTrial {
   private var accidentsLeft = 4
   /// The commands that were followed since the run last got any further.
   private var futile: [RewindCommand] = []
-  private var stepsSeen: [String] = []
+  private var stepsSeen: [(title: String, chore: Int)] = []
+  /// Whether the host that is unreachable stays so.
+  private var isOutageFinal = false
 
   package static func run(seed: UInt64, cheat: Cheat? = nil) async throws -> Report {
     try await OneThread.run {
-      var trial = try RewindTrial(seed: seed, cheat: cheat)
-      do { try await trial.work() } catch { throw TestFailure("\(error)\n\(trial.report)") }
-      trial.report.findings = trial.oracle.findings
-      return trial.report
+      try await run(seed: seed, cheat: cheat) { try SimulatedRewinds($0, seed: seed) }
     }
   }
 
-  private init(seed: UInt64, cheat: Cheat?) throws {
+  /// - Parameter venue: gets the first version of the runbook.
+  static func run(
+    seed: UInt64, cheat: Cheat? = nil, at venue: (RewindRunbook) throws -> any RewindVenue
+  )
+    async throws -> Report
+  {
+    var trial = try RewindTrial(seed: seed, cheat: cheat, at: venue)
+    do { try await trial.work() } catch { throw TestFailure("\(error)\n\(trial.report)") }
+    trial.report.findings = trial.oracle.findings
+    return trial.report
+  }
+
+  private init(seed: UInt64, cheat: Cheat?, at place: (RewindRunbook) throws -> any RewindVenue)
+    throws
+  {
     var choices = Choices(scrambling: seed &* 11)
     let runbook = RewindRunbook(drawing: &choices)
     correctionsLeft = choices.pick(1, 1, 2, 2, 3)
-    venue = try RewindVenue(runbook, seed: seed)
+    (venue, file) = (try place(runbook), runbook)
     oracle = RewindOracle(runbook)
     (self.choices, self.cheat) = (choices, cheat)
-    report.story = [runbook.text, "zones \(runbook.zones)"]
+    report.story = [runbook.text]
     if cheat == .losesRollbacks { venue.hosts.world.withLock { $0.idleVerb = "unput" } }
   }
 
   private var cells: HostCells { venue.hosts.world.withLock { $0.cells } }
 
   private mutating func work() async throws {
-    let screen = try await follow(from: try await type(RewindCommand("run test")))
+    let start = try RewindCommand("run test" + Commands.limit(file.limit))
+    let screen = try await follow(from: try await type(start))
     guard oracle.findings.isEmpty else { return }
     var named = screen.named
     if screen.exit == .succeeded {
       report.hasSucceeded = true
+      for host in oracle.outages.leftBehind where !screen.says("\(host) was left behind") {
+        oracle.add(.fresh, "the closing lines don't name \(host)")
+      }
       oracle.judgeSuccess(
         cells, named: cheat == .overlooksClosingLines ? [] : named,
-        against: try await RewindVenue.freshRun(of: oracle.runbook))
+        against: try await SimulatedRewinds.freshRun(of: oracle.runbook))
       guard oracle.findings.isEmpty, choices.chance(1, in: 2) else { return }
     } else {
       // A rollback knows no corrections, so only the operator knows what was kept.
@@ -91,7 +111,7 @@ package struct RewindTrial {
     correctionsLeft = 0
     let flag = cheat == .passesThePoint ? " --past-point-of-no-return" : ""
     let undone = try await follow(
-      from: try await type(RewindCommand("rollback sim" + flag)), isRollingBack: true)
+      from: try await type(RewindCommand("rollback test" + flag)), isRollingBack: true)
     if undone.exit == .rolledBack {
       oracle.judgeRollback(cells, named: named.union(undone.named))
     } else if !undone.says("point of no return"), oracle.findings.isEmpty {
@@ -111,7 +131,7 @@ package struct RewindTrial {
       {
         return screen
       }
-      let open = try screen.commands("resume").filter { command in
+      let open = try ways(on: screen).filter { command in
         futile.count { $0 == command } < (command.has("--accept") ? 1 : 2)
       }
       let isHeld = open.isEmpty || screen.says("opened 0") || screen.says("Finish?")
@@ -122,7 +142,7 @@ package struct RewindTrial {
       guard !open.isEmpty else { return screen }
       var command = choose(from: open)
       if cheat == .neverChooses, !screen.hasActed {
-        command = try RewindCommand("resume sim --adopt --yes")
+        command = try RewindCommand("resume test --adopt --yes")
       }
       futile.append(command)
       // The other decision about a step without a rollback is in the manual, not on the screen.
@@ -136,10 +156,19 @@ package struct RewindTrial {
     return screen
   }
 
+  /// The printed commands that go on. The operator gives up only a host that is gone for good.
+  private func ways(on screen: PrintedScreen) throws -> [RewindCommand] {
+    let gone = isOutageFinal ? venue.hosts.world.withLock { $0.unreachable } : nil
+    return try
+      (screen.commands("resume") + screen.commands("rollback").filter { $0.has("--without") })
+      .filter { $0.hosts(of: "--without").allSatisfy { $0 == gone } }
+  }
+
   /// A command that waives something makes the oracles lenient, so it is the rarer choice.
   private mutating func choose(from open: [RewindCommand]) -> RewindCommand {
     let strict = open.filter { !$0.has("--adopt") && !$0.has("--skip-rollback") }
-    return choices.pick(from: open + strict + strict)
+    let leaving = open.filter { $0.has("--without") }
+    return choices.pick(from: open + strict + strict + leaving + leaving + leaving)
   }
 
   /// Returns nil if the run refuses, and the operator takes the correction back.
@@ -147,25 +176,28 @@ package struct RewindTrial {
     correctionsLeft -= 1
     futile = []
     if !stepsSeen.isEmpty, choices.chance(1, in: 6) {
-      let target = choices.pick(from: stepsSeen) + choices.pick("", "", "", "#2")
-      let screen = try await type(RewindCommand("resume sim --rewind-to \(target) --yes"))
+      let (title, chore) = choices.pick(from: stepsSeen)
+      let step = oracle.lineage.chores[chore]?.stepName(title) ?? "other-\(chore)"
+      let target = step + choices.pick("", "", "", "#2")
+      let screen = try await type(RewindCommand("resume test --rewind-to \(target) --yes"))
       return screen.exit == .refused ? nil : screen
     }
-    let old = venue.runbook
+    let old = file
     for _ in 0..<choices.pick(1, 1, 1, 2) {
-      let (edited, what) = venue.runbook.corrected(&choices)
-      venue.runbook = edited
+      let (edited, what) = file.corrected(&choices)
+      file = edited
       report.story.append("corrected: \(what)")
     }
-    if venue.runbook.text != old.text { report.story.append(venue.runbook.text) }
-    if venue.runbook.zones != old.zones { report.story.append("zones \(venue.runbook.zones)") }
-    let inputs = venue.runbook.givenInputs.map { " --input \($0)=\($1)" }.sorted().joined()
-    let screen = try await type(RewindCommand("resume sim --adopt --yes" + inputs))
+    try venue.save(file)
+    report.story.append(file.text)
+    let inputs = file.givenInputs.map { " --input \($0)=\($1)" }.sorted().joined()
+    let screen = try await type(RewindCommand("resume test --adopt --yes" + inputs))
     guard screen.exit == .refused else { return screen }
     if !screen.says("point of no return"), !old.rollsBack {
       oracle.add(.deadEnd, "the correction is refused, and no rewind is offered")
     }
-    venue.runbook = old
+    file = old
+    try venue.save(old)
     return nil
   }
 
@@ -174,29 +206,41 @@ package struct RewindTrial {
     let isUndoneForGood =
       try screen.commands("resume").isEmpty && screen.hasActed
       && oracle.lineage.blocks.values.contains { $0.policy == .rollback && !$0.isLoop }
+    let affected = oracle.outages.affected(in: oracle.lineage)
+    if file.chores.contains(where: { $0.kind == .require && affected.contains($0.id) }) { return }
     if isUndoneForGood || screen.hasActed && !oracle.waived.isEmpty { return }
-    let canSucceed = try await RewindVenue.freshRun(of: oracle.runbook).hasSucceeded
+    let canSucceed = try await SimulatedRewinds.freshRun(of: oracle.runbook).hasSucceeded
     if canSucceed || !screen.hasActed { oracle.add(.deadEnd, "no printed command leads on") }
   }
 
-  private mutating func type(_ command: RewindCommand) async throws -> PrintedScreen {
+  private mutating func type(_ meant: RewindCommand) async throws -> PrintedScreen {
     let (killedAfter, before) = (prepareAccident(), cells.values)
+    let command = try postponing(meant)
     report.story.append(
       "$ \(command)" + (killedAfter.map { "  # killed after \($0) events" } ?? ""))
     let screen = try await venue.perform(command, killedAfter: killedAfter)
-    let (deeds, hadTrouble) = venue.hosts.world.withLock { world in
+    let (deeds, hadTrouble, unreachable) = venue.hosts.world.withLock { world in
       defer { (world.deeds, world.trouble) = ([], nil) }
-      return (world.deeds, world.hasHadTrouble)
+      return (world.deeds, world.hasHadTrouble, world.unreachable)
     }
     report.story += deeds.map { "    \($0)" } + screen.lines.map { "  | " + $0 }
+    if let unreachable {
+      report.story.append("\(unreachable) is unreachable" + (isOutageFinal ? " for good" : ""))
+      oracle.noteOutage()
+    }
+    if unreachable != nil && !isOutageFinal || command != meant { futile = [] }
     guard screen.hasActed else { return screen }
     if hadTrouble || screen.exit == .killed { accidentsLeft -= 1 }
     if hadTrouble || screen.exit == .killed || cells.values != before || command.has("--approve") {
       futile = []
     }
     report.hasRewound = report.hasRewound || command.rewinds
-    stepsSeen += deeds.compactMap(\.step).filter { !stepsSeen.contains($0) }
-    oracle.note(try admitted(command), file: venue.runbook, deeds, screen)
+    for deed in deeds {
+      guard let title = deed.title, !stepsSeen.contains(where: { $0 == (title, deed.place.chore) })
+      else { continue }
+      stepsSeen.append((title, deed.place.chore))
+    }
+    oracle.note(try admitted(command), file: file, deeds, screen)
     if cheat == .undrainsByHand {
       venue.hosts.world.withLock { world in
         for place in world.cells.drained { _ = world.cells.execute("undrain", [], at: place) }
@@ -205,14 +249,39 @@ package struct RewindTrial {
     return screen
   }
 
+  /// Now and then the operator tries a command on one host first.
+  private mutating func postponing(_ command: RewindCommand) throws -> RewindCommand {
+    guard command.verb == "resume", !command.has("--limit"), accidentsLeft > 0, !isOutageFinal,
+      choices.chance(1, in: 25)
+    else { return command }
+    accidentsLeft -= 1
+    return try command.adding("--limit " + choices.pick(from: oracle.runbook.hosts))
+  }
+
+  /// Ends an outage, or plans one. A run loses at most one host, and never its last.
+  private mutating func drawOutage(mayBegin: Bool) -> DependentHosts.Trouble.Kind? {
+    if venue.hosts.world.withLock({ $0.unreachable != nil }) {
+      if !isOutageFinal, choices.chance(1, in: 2) {
+        venue.hosts.world.withLock { $0.unreachable = nil }
+      }
+      return nil
+    }
+    isOutageFinal = false
+    guard mayBegin, choices.chance(1, in: 3) else { return nil }
+    let hosts = oracle.runbook.hosts
+    isOutageFinal = hosts.count > 1 && choices.chance(2, in: 3)
+    return .outage(of: choices.pick(from: hosts + (isOutageFinal ? [] : ["lb"])))
+  }
+
   /// Arms the hosts for the next command. Returns after how many events it is killed, if it is.
   private mutating func prepareAccident() -> Int? {
     let accident = accidentsLeft > 0 ? choices.pick(0, 0, 1, 2) : 0
     let trouble = DependentHosts.Trouble(
-      kind: choices.pick(.failsAtOnce, .failsAtOnce, .failsAfterwards, .failsAfterwards, .powerCut),
+      kind: drawOutage(mayBegin: accident == 1)
+        ?? choices.pick(.failsAtOnce, .failsAtOnce, .failsAfterwards, .failsAfterwards, .powerCut),
       countdown: Int.random(in: 0..<choices.pick(4, 12), using: &choices))
-    let blocks = venue.runbook.blocks.filter { $0.fit != nil }
-    let isOpen = correctionsLeft == 0 || venue.runbook.rollsBack
+    let blocks = file.blocks.filter { $0.fit != nil }
+    let isOpen = correctionsLeft == 0 || file.rollsBack
     venue.hosts.world.withLock { world in
       world.spared.formUnion(blocks.flatMap { [$0.id] + $0.chores.map(\.id) })
       (world.isOpen, world.hasHadTrouble) = (isOpen, false)

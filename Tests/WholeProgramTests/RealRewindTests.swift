@@ -1,0 +1,27 @@
+import RunbookTestSupport
+import Testing
+
+@testable import GeneratedRuns
+
+@Suite("Generated runs on real hosts that are corrected, compared with a fresh run")
+struct RealRewindTests {
+  @Test(.timeLimit(.minutes(60)))
+  func endAsAFreshRunWould() async throws {
+    let options = LoopbackSSHD.Options(hostKeyTypes: ["ed25519"])
+    try await LoopbackSSHD.run(count: RewindSetting.hosts.count, options: options) { servers in
+      for seed in Sample.of(1...100 as ClosedRange<UInt64>, 3, for: "real rewinds") {
+        let venue = try LoopbackRewinds(servers)
+        do {
+          let report = try await RewindTrial.run(seed: seed) { runbook in
+            try venue.save(runbook)
+            return venue
+          }
+          #expect(report.findings.isEmpty, "seed \(seed):\n\(report)")
+        } catch {
+          Issue.record("seed \(seed): \(error)")
+        }
+        try await venue.restore()
+      }
+    }
+  }
+}
