@@ -31,7 +31,7 @@ final class LoopbackWorld: Sendable {
       reply='\(directory)/reply-'$$
       mkfifo "$reply"
       exec 7<> "$reply"
-      words=$(printf '%s|' $$ "$(printenv host || echo local)" "$@" | tr '\\n ' ',,')
+      words=$(printf '%s|' $$ "$(printenv host || echo local)" "$@")
       echo "$words" > '\(directory)/requests'
       read -r status words <&7
       rm "$reply"
@@ -69,7 +69,8 @@ final class LoopbackWorld: Sendable {
         continue
       }
       if line.isEmpty { return }
-      answer(String(decoding: line, as: UTF8.self).split(separator: "|").map(String.init))
+      let text = String(decoding: line, as: UTF8.self).replacing(" ", with: ",")
+      answer(text.split(separator: "|").map(String.init))
       line = []
     }
   }

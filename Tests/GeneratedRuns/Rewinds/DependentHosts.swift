@@ -11,6 +11,7 @@ final class DependentHosts: Sendable {
     var place: HostCells.Place
     var hasFailed = false
     var hasChanged = false
+    var hadTrouble = false
     /// These two are as the script found them.
     var drained: Set<HostCells.Place>
     var wasStopped: Bool
@@ -54,8 +55,6 @@ final class DependentHosts: Sendable {
     var deeds: [Deed] = []
     var trouble: Trouble?
     var hasHadTrouble = false
-    /// The chores in a `first of`. A failure there would rightly lead to other hosts than a fresh run's.
-    var spared: Set<Int> = []
     var isOpen = true
     var unreachable: String?
     /// Where a file has changed that its service has yet to load.
@@ -89,6 +88,7 @@ extension DependentHosts.World {
     if trouble != .failsAtOnce, output == nil { output = cells.execute(verb, words, at: place) }
     let fails = output == nil || trouble == .failsAtOnce || trouble == .failsAfterwards
     deed.hasFailed = fails && verb != "already"
+    deed.hadTrouble = trouble != nil
     deed.hasChanged = cells.values != before
     deeds.append(deed)
     if fails { return .init(status: 1) }
@@ -100,7 +100,7 @@ extension DependentHosts.World {
   }
 
   private mutating func troubleDue(for deed: DependentHosts.Deed) -> DependentHosts.Trouble.Kind? {
-    guard let due = trouble, !spared.contains(deed.place.chore), deed.verb != "already"
+    guard let due = trouble, deed.verb != "already"
     else { return nil }
     trouble?.countdown -= 1
     guard due.countdown == 0 else { return nil }

@@ -33,6 +33,7 @@ struct Outages {
       return true
     }
     guard let block = lineage.blocks[chore.id], block.batchesAtOnce != nil else { return false }
-    return block.batchSizes != [1] && (chore.isLocal && chore.writesCells || chore.value == .group)
+    let hasCells = chore.writesCells || chore.kind == .point
+    return block.batchSizes != [1] && (chore.isLocal && hasCells || chore.value == .group)
   }
 }

@@ -17,6 +17,8 @@ struct RewindOracle {
   private(set) var outages = Outages()
   /// Edited without a rewind. As documented, a rollback then runs the new code for the old change.
   private var recoded: Set<Int> = []
+  /// The `first of` blocks in which trouble may have led to another alternative than a fresh run's.
+  private var diverted: Set<Int> = []
   private var drains = DrainOracle()
   /// A rewind or a rollback was asked for, and no screen has shown its end yet.
   private var mayUndo = false
@@ -29,6 +31,9 @@ struct RewindOracle {
     self.runbook = runbook
     lineage.add(runbook)
   }
+
+  /// The chores and blocks that accidents may rightly make differ from a fresh run's.
+  var affected: Set<Int> { lineage.following(diverted).union(outages.affected(in: lineage)) }
 
   mutating func add(_ oracle: RewindFinding.Oracle, _ text: String) {
     findings.append(RewindFinding(oracle: oracle, text: text))
@@ -79,7 +84,12 @@ struct RewindOracle {
     if deed.verb == "burn", beforePoint == nil {
       // An edit can put a point in front of steps that the run has kept.
       let later = runbook.chores.map(\.id).drop { $0 != deed.place.chore }
-      beforePoint = changed.filter { !hasKept || !later.contains($0.chore) }
+      // What runs beside a point is neither before it nor after it.
+      let block = lineage.blocks[deed.place.chore]
+      let beside = block?.isOrdered == false ? block?.id : nil
+      beforePoint = changed.filter {
+        lineage.blocks[$0.chore]?.id != beside && (!hasKept || !later.contains($0.chore))
+      }
     }
     if deed.isRollback {
       let block = lineage.blocks[deed.place.chore]
@@ -90,12 +100,16 @@ struct RewindOracle {
     } else if deed.hasChanged, !deed.followsOthers {
       changed.insert(deed.place)
     }
+    if deed.hadTrouble, !deed.isRollback, let block = lineage.blocks[deed.place.chore],
+      block.fit != nil
+    {
+      diverted.insert(block.id)
+    }
     hasSeenFailure = hasSeenFailure || deed.hasFailed
   }
 
   /// - Parameter named: by the closing lines.
   mutating func judgeSuccess(_ cells: HostCells, named: Set<Int>, against fresh: FreshRun) {
-    let affected = outages.affected(in: lineage)
     guard fresh.hasSucceeded else {
       let guards = fresh.deeds.filter {
         $0.hasFailed && $0.verb == "permits" && lineage.blocks[$0.place.chore]?.fit == nil

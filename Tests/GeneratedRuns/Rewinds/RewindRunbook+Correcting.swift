@@ -4,7 +4,7 @@ extension RewindRunbook {
   private enum Correction: CaseIterable {
     case input, value, name, check, condition, phaseCondition, shell, list
     case addedChore, addedBlock, removal, order, addedHost, column, refusedValue
-    case batchSizes, stepNames, phaseName, part, payload
+    case batchSizes, stepNames, phaseName, part, payload, removedHost
   }
 
   /// The next version, and what the operator has changed.
@@ -56,6 +56,8 @@ extension RewindRunbook {
       guard let guarding = chores.first(where: { $0.kind == .require }) else { break }
       inputs[guarding.value == .input("version") ? "version" : "tag"] = guarding.forbidden
     case .addedHost: if zones.count < 4 { zones.append(choices.pick("a", "b")) }
+    case .removedHost:
+      if zones.count > 2, !limit.contains("db\(zones.count)") { zones.removeLast() }
     case .batchSizes: blocks[index].batchSizes = choices.pick([1], [2], [1, 2])
     case .stepNames: blocks[index].chores[position].isRenamed.toggle()
     case .phaseName: blocks[index].isRenamed.toggle()

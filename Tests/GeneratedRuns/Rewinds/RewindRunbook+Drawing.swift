@@ -80,9 +80,8 @@ extension RewindRunbook {
     let kind: Chore.Kind = choices.pick(
       .deploy, .deploy, .deploy, .migrate, .directory, .put, .put, .put, .irreversible, .point,
       .read, .read, .read, .list, .require, .require, .confirm, .write, .upload)
-    // Only there does everything come either before a point or after it.
-    let isOrdered = block.shape == .sequence && block.batchesAtOnce ?? 1 == 1
-    return kind == .point && !isOrdered || kind == .irreversible && block.fit != nil ? .put : kind
+    // An alternative that fails past a point of no return can't succeed, with or without a correction.
+    return kind == .point && block.fit != nil ? .put : kind
   }
 
   func word(_ position: Int, _ block: Int, for chore: Chore, _ choices: inout Choices)

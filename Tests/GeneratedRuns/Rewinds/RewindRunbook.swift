@@ -30,6 +30,7 @@ struct RewindRunbook: Hashable, Sendable {
     var isRenamed = false
 
     var isLoop: Bool { items != nil || batchesAtOnce != nil }
+    var isOrdered: Bool { shape != .parallel && batchesAtOnce ?? 1 == 1 }
     var fit: Chore.Condition? { if case .firstOf(let fit) = shape { fit } else { nil } }
     var list: Int? { if case .output(let id)? = items { id } else { nil } }
     var words: [Chore.Word] { [condition?.word, fit?.word].compactMap(\.self) }

@@ -190,6 +190,11 @@ package struct RewindTrial {
     }
     try venue.save(file)
     report.story.append(file.text)
+    var withoutPayload = file
+    withoutPayload.payload = old.payload
+    if withoutPayload == old, choices.chance(1, in: 3) {
+      return try await type(RewindCommand("resume test"))
+    }
     let inputs = file.givenInputs.map { " --input \($0)=\($1)" }.sorted().joined()
     let screen = try await type(RewindCommand("resume test --adopt --yes" + inputs))
     guard screen.exit == .refused else { return screen }
@@ -206,7 +211,7 @@ package struct RewindTrial {
     let isUndoneForGood =
       try screen.commands("resume").isEmpty && screen.hasActed
       && oracle.lineage.blocks.values.contains { $0.policy == .rollback && !$0.isLoop }
-    let affected = oracle.outages.affected(in: oracle.lineage)
+    let affected = oracle.affected
     if file.chores.contains(where: { $0.kind == .require && affected.contains($0.id) }) { return }
     if isUndoneForGood || screen.hasActed && !oracle.waived.isEmpty { return }
     let canSucceed = try await SimulatedRewinds.freshRun(of: oracle.runbook).hasSucceeded
@@ -280,10 +285,8 @@ package struct RewindTrial {
       kind: drawOutage(mayBegin: accident == 1)
         ?? choices.pick(.failsAtOnce, .failsAtOnce, .failsAfterwards, .failsAfterwards, .powerCut),
       countdown: Int.random(in: 0..<choices.pick(4, 12), using: &choices))
-    let blocks = file.blocks.filter { $0.fit != nil }
     let isOpen = correctionsLeft == 0 || file.rollsBack
     venue.hosts.world.withLock { world in
-      world.spared.formUnion(blocks.flatMap { [$0.id] + $0.chores.map(\.id) })
       (world.isOpen, world.hasHadTrouble) = (isOpen, false)
       world.trouble = accident == 1 ? trouble : nil
     }
