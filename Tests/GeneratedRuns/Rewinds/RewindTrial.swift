@@ -145,8 +145,8 @@ package struct RewindTrial {
         command = try RewindCommand("resume test --adopt --yes")
       }
       futile.append(command)
-      // The other decision about a step without a rollback is in the manual, not on the screen.
-      if command.rewinds, choices.chance(1, in: 3) {
+      // The other decision about a step without a rollback is printed in words.
+      if command.rewinds, choices.chance(1, in: 3), screen.says("unless you --accept it") {
         command = try command.replacing("--rerun", with: "--accept")
       }
       screen = try await type(command)
@@ -156,12 +156,14 @@ package struct RewindTrial {
     return screen
   }
 
-  /// The printed commands that go on. The operator gives up only a host that is gone for good.
+  /// The printed commands that go on. The operator gives up only a host that is gone for good, and vouches for
+  /// no action on a host that can't be looked at.
   private func ways(on screen: PrintedScreen) throws -> [RewindCommand] {
     let gone = isOutageFinal ? venue.hosts.world.withLock { $0.unreachable } : nil
     return try
       (screen.commands("resume") + screen.commands("rollback").filter { $0.has("--without") })
       .filter { $0.hosts(of: "--without").allSatisfy { $0 == gone } }
+      .filter { !$0.has("--accept") || !screen.says("may still be running there") }
   }
 
   /// A command that waives something makes the oracles lenient, so it is the rarer choice.
