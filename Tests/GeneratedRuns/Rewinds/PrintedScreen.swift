@@ -25,11 +25,12 @@ struct PrintedScreen: Sendable {
 
   func says(_ text: String) -> Bool { lines.contains { $0.contains(text) } }
 
-  /// The printed commands with this verb.
+  /// The printed commands with this verb, except those that presume work done by hand.
   func commands(_ verb: String) throws -> [RewindCommand] {
-    try lines.compactMap { line in
+    try zip([""] + lines, lines).compactMap { previous, line in
+      if line.contains(" by hand:  ") || previous.hasSuffix(" by hand:") { return nil }
       // Two spaces set a command off from the words around it.
-      try line.split(separator: "  ").map { $0.drop { $0 == " " } }
+      return try line.split(separator: "  ").map { $0.drop { $0 == " " } }
         .first { $0.hasPrefix("reprise \(verb) ") }
         .map { try RewindCommand($0.dropFirst("reprise ".count)) }
     }

@@ -59,7 +59,11 @@ struct RewindOracle {
     if !screen.exit.interrupts { mayUndo = false }
   }
 
-  mutating func noteOutage() { outages.hasHappened = true }
+  /// Under `continue` an unreachable host counts as failed.
+  mutating func noteOutage() {
+    outages.hasHappened = true
+    if lineage.blocks.values.contains(where: { $0.policy == .continue }) { hasSeenFailure = true }
+  }
 
   private mutating func adopt(_ edited: RewindRunbook, isRewinding: Bool) {
     if !isRewinding {

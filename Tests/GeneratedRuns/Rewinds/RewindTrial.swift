@@ -212,7 +212,11 @@ package struct RewindTrial {
   private mutating func judgeGivingUp(at screen: PrintedScreen) async throws {
     let isUndoneForGood =
       try screen.commands("resume").isEmpty && screen.hasActed
-      && oracle.lineage.blocks.values.contains { $0.policy == .rollback && !$0.isLoop }
+      && oracle.lineage.blocks.values.contains { block in
+        // An unreachable host fails in every alternative, and each is rolled back.
+        let failsAll = block.fit != nil && block.policy == .continue && oracle.outages.hasHappened
+        return block.policy == .rollback && !block.isLoop || failsAll
+      }
     let affected = oracle.affected
     if file.chores.contains(where: { $0.kind == .require && affected.contains($0.id) }) { return }
     if isUndoneForGood || screen.hasActed && !oracle.waived.isEmpty { return }
