@@ -157,13 +157,16 @@ package struct RewindTrial {
   }
 
   /// The printed commands that go on. The operator gives up only a host that is gone for good, and vouches for
-  /// no action on a host that can't be looked at.
+  /// no action that may not have run.
   private func ways(on screen: PrintedScreen) throws -> [RewindCommand] {
+    let isUnverified =
+      screen.says("may still be running there")
+      || screen.says("before it was known to have started")
     let gone = isOutageFinal ? venue.hosts.world.withLock { $0.unreachable } : nil
     return try
       (screen.commands("resume") + screen.commands("rollback").filter { $0.has("--without") })
       .filter { $0.hosts(of: "--without").allSatisfy { $0 == gone } }
-      .filter { !$0.has("--accept") || !screen.says("may still be running there") }
+      .filter { !$0.has("--accept") || !isUnverified }
   }
 
   /// A command that waives something makes the oracles lenient, so it is the rarer choice.
