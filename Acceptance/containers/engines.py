@@ -63,7 +63,7 @@ class Cluster(Engine):
     def load(self, archive):
         self.ctr("images", "import", archive)
 
-    def start(self, name, without=()):
+    def start(self, name, without=(), namespace="shop"):
         app = {"name": "app", "image": self.image(without), "imagePullPolicy": "Never"}
         spec = {
             "containers": [app],
@@ -72,9 +72,9 @@ class Cluster(Engine):
             "restartPolicy": "Never",
         }
         pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
-        options = ["--namespace=shop", "--validate=false", "--filename=-"]
+        options = [f"--namespace={namespace}", "--validate=false", "--filename=-"]
         self.client("create", *options, input=json.dumps(pod))
-        self.machine.until(self.sh, name, ":")
+        self.machine.until(self.sh, name, ":", namespace)
 
     def remove(self, name):
         # Even a forced deletion leaves the processes some seconds.
@@ -86,16 +86,17 @@ class Cluster(Engine):
         for task in set(containers) & set(self.ctr("tasks", "list", "--quiet").split()):
             self.ctr("tasks", "kill", "--signal=SIGKILL", task)
 
-    def sh(self, name, code):
-        return self.client("exec", "--namespace=shop", f"pod/{name}", "--", SHELL, "-c", code)
+    def sh(self, name, code, namespace="shop"):
+        return self.client("exec", "-n", namespace, f"pod/{name}", "--", SHELL, "-c", code)
 
 
 @contextlib.contextmanager
 def docker():
     with isolated("docker", "dockerd", "containerd") as machine:
         # A path in the temporary directory could be too long for a socket.
-        host = f"--host=unix:///proc/{machine.pid}/root/run/docker.sock"
-        engine = Engine(machine, "docker", program("docker"), host)
+        socket = f"unix:///proc/{machine.pid}/root/run/docker.sock"
+        engine = Engine(machine, "docker", program("docker"), f"--host={socket}")
+        engine.socket = socket
         # The containerd that dockerd would start writes to /opt.
         machine.spawn("containerd", "--config", machine.write("containerd.toml", CONTAINERD_CONF))
         machine.until(machine.run, "ctr", "version")

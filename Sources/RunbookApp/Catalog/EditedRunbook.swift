@@ -41,6 +41,7 @@ package struct EditedRunbook: Sendable {
     var (binding, warnings) = try RunbookDirectory.bind(
       loaded, inventory: inventory ?? state.description?.inventory, inputs: inputs,
       limit: state.description?.limit ?? [], after: state.binding, runsAnsible: runsAnsible)
+    binding = try HostPlaces.resolve(binding, after: state.binding, runsPrograms: runsAnsible)
     binding.environmentInputs = shared.keys.sorted().unlessEmpty
     return EditedRunbook(
       plan: loaded.plan,

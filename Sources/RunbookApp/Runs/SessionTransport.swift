@@ -10,6 +10,7 @@ package struct SessionTransport: Transport {
   private let remote: SupervisedTransport
   private let local: SupervisedTransport
   private let containers: SupervisedTransport
+  private let containerDialer: ContainerDialer
   private let prompter: LoginPrompter?
   private let notice: @Sendable (String) -> Void
 
@@ -31,7 +32,8 @@ package struct SessionTransport: Transport {
     let (far, near) = (hosts.transport.dialer(options: ssh, notice: notice), LocalDialer(hiding: secrets.union(Self.ownSecrets)))
     remote = SupervisedTransport(dialer: far, sudo: SudoLogin.passwords)
     local = SupervisedTransport(dialer: near, sudo: SudoLogin.passwords)
-    containers = SupervisedTransport(dialer: ContainerDialer(local: near, ssh: far), sudo: SudoLogin.passwords)
+    containerDialer = ContainerDialer(local: near, ssh: far)
+    containers = SupervisedTransport(dialer: containerDialer, sudo: SudoLogin.passwords)
     self.notice = notice
   }
 
@@ -50,7 +52,7 @@ package struct SessionTransport: Transport {
     do {
       made = try await transport(to: host).connect(to: host, handshake: handshake, receive: receive)
     } catch {
-      throw host.host?.containerClient.map { ContainerDialer.explained(error, by: $0) } ?? error
+      throw host.host.map { ContainerDialer.explained(error, for: $0) } ?? error
     }
     // Only runs have an owner. The state of other commands is temporary anyway.
     if let fallback = made.facts.fallback, !handshake.owner.isEmpty {
@@ -65,6 +67,8 @@ package struct SessionTransport: Transport {
   package func bring(_ uploadData: UploadData, to host: Destination) async throws(UploadProblem) {
     try await transport(to: host).bring(uploadData, to: host)
   }
+
+  func place(of client: ContainerClient) async -> HostPlace? { await containerDialer.place(of: client) }
 
   package func shutDown() async {
     if let prompter { await blocking { prompter.close() } }

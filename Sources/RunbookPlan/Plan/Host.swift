@@ -14,6 +14,8 @@ package struct Host: Codable, Hashable, Sendable {
   package var sshOptions: [String]?
   /// Nil for SSH.
   package var route: HostRoute?
+  /// Nil in older and in queued runs, and if it could not be found out.
+  package var place: HostPlace?
 
   package init(
     name: String, address: String, user: String? = nil, port: Int? = nil,
@@ -36,6 +38,7 @@ package struct Host: Codable, Hashable, Sendable {
   /// Identifies an account on a machine. Behind different jump hosts, one address is several machines.
   package var account: String {
     "\(user ?? "")@\(address):\(port ?? 22) \(proxy ?? "")" + (route?.description ?? "") + (containerClient?.machine?.account ?? "")
+      + (containerPlace.map { " \($0.endpoint) \($0.namespace ?? "")" } ?? "")
   }
 }
 

@@ -21,7 +21,7 @@ package struct ContainerClient: Codable, Hashable, Sendable {
   }
 
   package let program: Program
-  /// Options of its `exec`, each as `--name=value`.
+  /// The inventory's options for it, each as `--name=value`.
   package let options: [String]
   /// Where it runs, over SSH; nil for the engine's machine.
   package var machine: Host?

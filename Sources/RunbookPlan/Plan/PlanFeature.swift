@@ -9,12 +9,15 @@ package enum PlanFeature: String, Codable, Hashable, Sendable, CaseIterable {
   case environments
   /// Of a binding. An older version would run every step, and use SSH for every host.
   case stepSelections, hostRoutes
+  /// Of a binding. An older version would look for its containers in the current daemon or cluster.
+  case containerPlaces
 }
 
 extension Binding {
   package var features: [PlanFeature] {
     (selection == nil ? [] : [.stepSelections])
       + (hosts.contains { $0.route != nil } ? [.hostRoutes] : [])
+      + (hosts.contains { $0.containerPlace != nil } ? [.containerPlaces] : [])
   }
 }
 

@@ -33,7 +33,7 @@ package struct ForecastText {
     var head = Line(plan.title ?? plan.name, .strong)
     head.append(" · dry run, " + Words.count(hosts.count, "host") + "; nothing is changed")
     let state = RunState(plan: plan, binding: binding)
-    let (before, after) = ([head] + narrowing, UnreachableText(state: state).lines(away))
+    let (before, after) = ([head] + PlaceText.lines(hosts) + narrowing, UnreachableText(state: state).lines(away))
     var steps: [ForecastStep] = []
     for group in groups {
       if steps.last?.instance != group[0].task.instance { steps.append(heading(group[0])) }
@@ -67,7 +67,7 @@ package struct ForecastText {
         code: (step.map(ForecastCode.pieces) ?? []).flatMap { $0.lines(.whole) }, isSkipped: row.verdict == .leftOut)
     }
     let unreachable = UnreachableText(state: RunState(plan: plan, binding: binding)).lines(away)
-    return ForecastTable(summary: summary, notes: unreachable + narrowing, rows: rows)
+    return ForecastTable(summary: summary, notes: unreachable + PlaceText.lines(hosts) + narrowing, rows: rows)
   }
 
   private var narrowing: [Line] {

@@ -10,9 +10,11 @@ package struct HostsTable {
   }
 
   private let groups: [Group]
+  private let places: [Line]
 
   package init(_ plan: Plan, _ binding: Binding) {
     let hosts = Dictionary(binding.hosts.map { ($0.name, $0) }) { first, _ in first }
+    places = PlaceText.lines(binding.hosts)
     groups = plan.groups.map { declared in
       let members = binding.groups[declared.id] ?? []
       return Group(
@@ -36,7 +38,7 @@ package struct HostsTable {
         table.add([name] + cells.map { Line(Printable.text($0)) })
       }
     }
-    return table.lines
+    return table.lines + places
   }
 
   package var json: [String] {
@@ -55,7 +57,8 @@ package struct HostsTable {
       json.object {
         $0.fields(
           ("name", host.name), ("address", host.address), ("user", host.user), ("port", host.port),
-          ("connection", host.route?.description))
+          ("connection", host.route?.description), ("endpoint", host.containerPlace?.endpoint),
+          ("context", host.containerPlace?.context), ("namespace", host.containerPlace?.namespace))
       }
     }
   }

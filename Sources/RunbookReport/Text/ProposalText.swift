@@ -30,6 +30,7 @@ package struct ProposalText {
     let all = [
       (words("Edited", "Modifié"), edits), (words("Skips", "Omet"), skips),
       (words("Hosts", "Hôtes"), hosts),
+      (words("Where", "Où"), PlaceText.items(state.binding.hosts, words)),
       (words("Files", "Fichiers"), files),
     ]
     return all.filter { !$1.isEmpty }.map { label, items in

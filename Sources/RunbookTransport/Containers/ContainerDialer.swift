@@ -22,9 +22,9 @@ package struct ContainerDialer: Dialer {
     }
     let check =
       #"m=;for t in \#(Self.tools);do command -v $t >/dev/null||m="$m $t";done;[ -z "$m" ]&&exec "$@";echo "\#(Self.lackOfTools)$m""#
-    let words = Self.words(client, host) + ["/bin/sh", "-c", check, "sh"]
     let whole =
-      "exec " + words.map(ShellQuoting.word).joined(separator: " ") + command.trimmingPrefix("exec")
+      ContainerCommand(client).exec(["/bin/sh", "-c", check, "sh"], in: host)
+      + command.trimmingPrefix("exec")
     guard var machine = client.machine else {
       return try await local.dial(.local, command: whole, receive: receive)
     }
@@ -34,11 +34,36 @@ package struct ContainerDialer: Dialer {
 
   package func shutDown() async {}
 
+  /// Where a client on another machine leads; nil if the machine or the client does not tell.
+  package func place(of client: ContainerClient) async -> HostPlace? {
+    let command = ContainerCommand(client)
+    let (events, sender) = AsyncStream.makeStream(
+      of: ByteChannelEvent.self, bufferingPolicy: .bufferingOldest(1000))
+    guard let machine = client.machine,
+      let channel = try? await ssh.dial(
+        .remote(machine), command: command.survey, receive: { sender.yield($0) })
+    else { return nil }
+    let timer = Task {
+      try await Task.sleep(for: .seconds(Limits.connectSeconds))
+      sender.finish()
+    }
+    defer {
+      timer.cancel()
+      channel.close()
+    }
+    var output: [UInt8] = []
+    for await event in events where output.count < Limits.programOutputBytes {
+      if case .output(let bytes) = event { output += bytes }
+      if case .closed = event { return command.place(in: output) }
+    }
+    return nil
+  }
+
   /// Tells what no retry can mend from a container that is not running yet.
-  package static func explained(_ error: TransportError, by client: ContainerClient)
-    -> TransportError
-  {
-    guard case .unreachable(let reason) = error else { return error }
+  package static func explained(_ error: TransportError, for host: Host) -> TransportError {
+    guard case .unreachable(let reason) = error, let client = host.containerClient else {
+      return error
+    }
     let (program, text) = (client.program.rawValue, reason.lowercased())
     let remedy = "use an image with these tools, or with BusyBox"
     if let start = reason.firstRange(of: lackOfTools) {
@@ -47,6 +72,13 @@ package struct ContainerDialer: Dialer {
         "its image lacks "
           + tools.split(separator: " ").filter(named.contains).joined(separator: ", "),
         remedy: remedy)
+    }
+    if let place = host.place, let start = reason.firstRange(of: ContainerCommand.lostPlace + " <")
+    {
+      return .refused(
+        "\(program) now leads to \(reason[start.upperBound...].prefix { $0 != ">" }), "
+          + "but this run is for \(place)",
+        remedy: "point \(program) at \(place.endpoint) again")
     }
     if ["\(program): not found", "\(program): command not found", "not found: \(program)"].contains(
       where: { text.contains($0) })
@@ -63,17 +95,5 @@ package struct ContainerDialer: Dialer {
         "\(program) exec: \(reason)", remedy: "allow this account to use `\(program) exec`")
     }
     return .unreachable(reason.replacing("the shell exited", with: "\(program) exec ended"))
-  }
-
-  private static func words(_ client: ContainerClient, _ host: Host) -> [String] {
-    let start =
-      [client.program.rawValue, "exec", "-i"] + client.options
-      + (host.user.map { ["--user=" + $0] } ?? [])
-    switch client.program {
-    case .docker: return start + ["--", host.address]
-    // Otherwise Ctrl-P Ctrl-Q in an uploaded file would end the session.
-    case .podman: return start + ["--detach-keys=", "--", host.address]
-    case .kubectl: return start + ["pod/" + host.address, "--"]
-    }
   }
 }

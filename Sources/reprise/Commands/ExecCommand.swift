@@ -86,7 +86,7 @@ struct ExecCommand: Command {
       common: common, hosts: hosts, driving: driving, confirmsAll: false, isJSON: json)
     let session = try await RunSession.begin(
       common.location.openStore(forNewRun: true), plan: runbook.loaded.plan,
-      sources: runbook.loaded.texts, binding: runbook.binding,
+      sources: runbook.loaded.texts, binding: HostPlaces.resolve(runbook.binding, hosts.access),
       inventory: inventory, connection: hosts.kept, listedName: AdHocCommand.listedName,
       options: manner.driveOptions)
     return try await WatchedRun(session: session, expected: [:]).drive(manner)

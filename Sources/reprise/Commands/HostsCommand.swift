@@ -28,7 +28,7 @@ struct HostsCommand: Command {
   @MainActor func execute() async throws(CommandError) -> ExitStatus {
     let placed = try environment.load(name, in: place.directory, given)
     let loaded = placed.loaded
-    let binding = try select(placed)
+    let binding = try ContainerPlaces.local(select(placed))
     let table = HostsTable(loaded.plan, binding)
     if json {
       for line in table.json { Output.standard.write(line + "\n") }

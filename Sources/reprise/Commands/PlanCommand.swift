@@ -38,7 +38,8 @@ struct PlanCommand: Command {
 
   @MainActor func execute() async throws(CommandError) -> ExitStatus {
     let placed = try chosen.compile(isRecorded: false).placed
-    let (loaded, binding) = (placed.loaded, try chosen.bind(placed, common.errorStyle, onlyAllowed: onlyAllowed))
+    let (loaded, bound) = (placed.loaded, try chosen.bind(placed, common.errorStyle, onlyAllowed: onlyAllowed))
+    let binding = try await HostPlaces.resolve(bound, chosen.hosts.access)
     if !asTable, let blackout = placed.environment?.blackout(at: SystemClock.wall) {
       Output.error.write("warning: \(Printable.text(blackout.reason))\n")
     }

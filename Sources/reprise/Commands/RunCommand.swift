@@ -69,8 +69,9 @@ struct RunCommand: Command {
     if let blackout = placed.environment?.blackout(at: SystemClock.wall, overriding: overrides) {
       throw CommandError.blackout(blackout)
     }
+    let resolved = queue && previewed == nil ? binding : try await HostPlaces.resolve(binding, chosen.hosts.access)
     let uploads = previewed == nil ? [:] : await PreviewDigest.uploads(of: loaded.plan, binding)
-    if let previewed, try previewed != PreviewDigest(of: loaded.plan, binding, uploads: uploads) {
+    if let previewed, try previewed != PreviewDigest(of: loaded.plan, resolved, uploads: uploads) {
       Output.error.write("The runbook, its inputs, its hosts or its files have changed since the preview.\n")
       return .stopped
     }
@@ -111,8 +112,9 @@ struct RunCommand: Command {
         "This run works on \(Words.list(shared)), which stores its state. To keep the state elsewhere:  "
           + "reprise run \(loaded.plan.name) --state DIR\n")
     }
+    // A queued run reaches its hosts as its standby does.
     let session = try await RunSession.begin(
-      store, plan: plan, sources: loaded.texts, binding: binding,
+      store, plan: plan, sources: loaded.texts, binding: queue ? binding : resolved,
       inventory: placed.inventory, limit: chosen.limit.words, connection: chosen.hosts.kept,
       place: place, isQueued: queue,
       listedName: placed.identity.name,
@@ -121,7 +123,8 @@ struct RunCommand: Command {
     if queue { return try await leave(session) }
     let run = WatchedRun(
       session: session, expected: earlier.lengths,
-      introduction: LimitText.lines(loaded.plan, binding), refused: { await record(.journal($0)) })
+      introduction: PlaceText.lines(resolved.hosts) + LimitText.lines(loaded.plan, binding),
+      refused: { await record(.journal($0)) })
     return try await run.drive(manner)
   }
 

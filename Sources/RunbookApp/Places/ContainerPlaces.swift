@@ -1,0 +1,74 @@
+import RunbookCore
+import RunbookSystem
+import RunbookTransport
+
+/// Asks each container's client where it leads.
+package enum ContainerPlaces {
+  /// For the clients on this machine. No host is contacted.
+  ///
+  /// - Parameter earlier: the hosts of a run whose edit this is. A client that it already uses keeps its place.
+  package static func local(_ binding: Binding, after earlier: [Host] = []) throws(CommandError)
+    -> Binding
+  {
+    var known: [ContainerClient: HostPlace?] = places(among: earlier)
+    var binding = binding
+    for (position, host) in binding.hosts.enumerated() {
+      guard let client = host.containerClient.map(key) else { continue }
+      if known[client] == nil, client.machine == nil {
+        let command = ContainerCommand(client)
+        let answer = try? Program.run(
+          "/bin/sh", ["-c", command.survey], seconds: Limits.connectSeconds)
+        let place = command.place(in: answer?.output ?? [])
+        if client.program == .kubectl { try KubernetesVariables(command, place).requireAgreement() }
+        known.updateValue(place, forKey: client)
+      }
+      binding.hosts[position].place = known[client] ?? nil
+    }
+    return binding
+  }
+
+  /// For the clients on other machines.
+  static func remote(_ binding: Binding, _ access: HostAccess) async -> Binding {
+    let clients = Set(binding.hosts.compactMap(\.containerClient).filter { $0.machine != nil })
+    if clients.isEmpty { return binding }
+    let transport = SessionTransport(access) { _ in }
+    let places = await withTaskGroup(of: (ContainerClient, HostPlace?).self) { group in
+      for client in clients { group.addTask { (client, await transport.place(of: client)) } }
+      var places: [ContainerClient: HostPlace] = [:]
+      for await (client, place) in group { places[client] = place }
+      return places
+    }
+    await transport.shutDown()
+    var binding = binding
+    for (position, host) in binding.hosts.enumerated() {
+      if let place = host.containerClient.flatMap({ places[$0] }) {
+        binding.hosts[position].place = place
+      }
+    }
+    return binding
+  }
+
+  /// Gives the containers the places that their clients have among the `earlier` hosts, and runs nothing.
+  static func kept(_ binding: Binding, after earlier: [Host]) -> Binding {
+    let known = places(among: earlier)
+    var binding = binding
+    for (position, host) in binding.hosts.enumerated() {
+      if let client = host.containerClient {
+        binding.hosts[position].place = known[key(client)] ?? nil
+      }
+    }
+    return binding
+  }
+
+  private static func places(among hosts: [Host]) -> [ContainerClient: HostPlace?] {
+    let pairs = hosts.compactMap { host in host.containerClient.map { (key($0), host.place) } }
+    return Dictionary(pairs) { first, _ in first }
+  }
+
+  /// The client without what has no bearing on its place.
+  private static func key(_ client: ContainerClient) -> ContainerClient {
+    let machine = client.machine.map { Host(name: "", address: $0.account) }
+    return ContainerClient(
+      client.program, options: client.options.filter { !$0.hasPrefix("--container=") }, on: machine)
+  }
+}

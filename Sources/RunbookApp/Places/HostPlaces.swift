@@ -1,0 +1,24 @@
+import RunbookCore
+import RunbookSystem
+import RunbookTransport
+
+/// Resolves the names of a run's hosts, once.
+package enum HostPlaces {
+  /// For a run that begins, or its preview.
+  package static func resolve(_ binding: Binding, _ access: HostAccess) async throws(CommandError)
+    -> Binding
+  {
+    await ContainerPlaces.remote(try ContainerPlaces.local(binding), access)
+  }
+
+  /// For an edit of a run. Only a host whose row says something new is resolved again.
+  ///
+  /// - Parameter runsPrograms: if false, such a host gets no place.
+  static func resolve(_ binding: Binding, after earlier: Binding, runsPrograms: Bool)
+    throws(CommandError) -> Binding
+  {
+    runsPrograms
+      ? try ContainerPlaces.local(binding, after: earlier.hosts)
+      : ContainerPlaces.kept(binding, after: earlier.hosts)
+  }
+}
