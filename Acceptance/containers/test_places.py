@@ -11,7 +11,7 @@ import pytest
 from engine_machine import program, run
 from peers import Host
 from saved_state import FIXTURES, load, save
-from served import Place, ServedTest
+from served import REPRISE, Place, ServedTest
 
 CHANGE = "step s on boxes { run `touch /srv/changed` rollback `rm /srv/changed` }"
 QUESTION = 'step q { confirm "Go?" }'
@@ -125,6 +125,23 @@ class TwoDaemons(PlaceTest):
         self.reprise("resume", "r")
         self.assert_staging_has("")
 
+    def test_another_machine_has_another_daemon_at_the_same_socket(self):
+        socket = self.place.directory / "socket"
+        socket.symlink_to(self.staging.socket.removeprefix("unix://"))
+        self.environment["DOCKER_HOST"] = f"unix://{socket}"
+        self.reprise("run", "r", "--yes")
+
+        def elsewhere(engine, *words):
+            socket.unlink()
+            socket.symlink_to(engine.socket.removeprefix("unix://"))
+            renamed = ["unshare", "--uts", "sh", "-c", 'hostname elsewhere && exec "$@"', "sh"]
+            return self.place.spawn(*renamed, REPRISE, *words).wait(90)
+
+        self.assertEqual(elsewhere(self.prod, "rollback", "r", "--yes"), 69)
+        self.assertEqual(elsewhere(self.staging, "resume", "r"), 0)
+        self.assertEqual(self.staging.sh(self.name, "ls /srv"), "")
+        self.assertEqual(self.prod.sh(self.name, "cat /srv/changed"), "precious\n")
+
     def test_a_client_behind_ssh_keeps_its_context(self):
         variables = [f"{name}={self.environment[name]}" for name in ("PATH", "DOCKER_CONFIG")]
         machine = Host(self.place, "machine", " ".join(variables))
@@ -186,6 +203,92 @@ class Kubernetes(PlaceTest):
         self.reprise("rollback", "r", "--yes")
         configure("use-context lab")
         assert_shop_has("")
+
+
+class Aliases(ServedTest):
+    """Two machines, each with a home of its own, and the alias `web`."""
+
+    def setUp(self):
+        super().setUp()
+        self.reprise = self.place.reprise
+        other = Place(self)
+        self.first = Host(self.place, "first")
+        for name in ("key", "key.pub"):
+            shutil.copy(self.place.directory / name, other.directory)
+        self.second = Host(other, "second")
+        with (self.place.directory / "known").open("a") as known:
+            known.write((other.directory / "known").read_text())
+        self.changed, self.precious = self.place.directory / "changed", other.directory / "changed"
+        self.precious.write_text("precious")
+        self.config = self.place.directory / "config"
+        ssh = self.place.directory / "bin/ssh"
+        ssh.parent.mkdir()
+        ssh.write_text(f'#!/bin/sh\nexec {program("ssh")} -F {self.config} "$@"\n')
+        ssh.chmod(0o755)
+        self.place.environment["PATH"] = f"{ssh.parent}:{os.environ['PATH']}"
+        self.inventory()
+        self.place.write(
+            "r", QUESTION + "step s on boxes { run `echo >~/changed` rollback `rm ~/changed` }"
+        )
+        self.point_at(self.first.port)
+
+    def inventory(self):
+        # With options of its own, a host is looked up by name even if the account's configuration has no `Host` block.
+        plain = {"ansible_ssh_common_args": "-o IdentitiesOnly=yes"}
+        listing = {"_meta": {"hostvars": {"web": plain}}, "ungrouped": {"hosts": ["web"]}}
+        listing["all"] = {"children": ["ungrouped"]}
+        (self.place.runbooks / "h.json").write_text(json.dumps(listing))
+        (self.place.runbooks / "site.runbook").write_text('inventory "h.json" hosts boxes is "web"')
+
+    def point_at(self, port):
+        self.config.write_text(f"Host web\n HostName 127.0.0.1\n Port {port}\n")
+
+    def start(self, *words, status=0):
+        return self.reprise(
+            "run", "r", "--identity=key", "--known-hosts=known", *words, status=status
+        )
+
+    def test_a_rollback_does_not_follow_an_alias_to_another_machine(self):
+        self.start("--yes")
+        self.point_at(self.second.port)
+        said = self.reprise("rollback", "r", "--yes", status=69)
+        self.assertIn(f"web now leads to 127.0.0.1 port {self.second.port}", said)
+        self.assertNotIn("--override", said)
+        self.reprise("resume", "r", status=69)
+        self.point_at(self.first.port)
+        self.reprise("resume", "r")
+        self.assertEqual((self.changed.exists(), self.precious.read_text()), (False, "precious"))
+
+    def test_an_approval_does_not_either(self):
+        self.start(status=75)
+        self.point_at(self.second.port)
+        for _ in range(2):
+            self.assertIn("web now leads to", self.reprise("resume", "r", "--yes", status=64))
+        self.point_at(self.first.port)
+        self.reprise("resume", "r", "--yes")
+        self.assertEqual((self.changed.exists(), self.precious.read_text()), (True, "precious"))
+
+    def test_the_operator_may_accept_the_new_machine(self):
+        self.start(status=75)
+        self.point_at(self.second.port)
+        self.reprise("resume", "r", "--yes", "--override=replaced-host")
+        self.reprise("rollback", "r", "--yes")
+        self.assertFalse(self.changed.exists() or self.precious.exists())
+
+    def test_the_same_machine_may_get_a_new_address(self):
+        self.start("--yes")
+        self.point_at(Host(self.place, "moved").port)
+        self.reprise("rollback", "r", "--yes")
+        self.assertFalse(self.changed.exists())
+
+    def test_a_wrong_alias_may_be_repaired(self):
+        self.point_at(1)
+        self.start("--yes", "--reconnect-for=1s", status=69)
+        self.point_at(self.first.port)
+        self.reprise("resume", "r")
+        self.assertTrue(self.changed.exists())
+        self.reprise("rollback", "r", "--yes")
+        self.assertFalse(self.changed.exists())
 
 
 class Stored(PlaceTest):

@@ -8,7 +8,8 @@ package enum HostPlaces {
   package static func resolve(_ binding: Binding, _ access: HostAccess) async throws(CommandError)
     -> Binding
   {
-    await ContainerPlaces.remote(try ContainerPlaces.local(binding), access)
+    let containers = await ContainerPlaces.remote(try ContainerPlaces.local(binding), access)
+    return await MachinePlaces.resolve(containers, access)
   }
 
   /// For an edit of a run. Only a host whose row says something new is resolved again.
@@ -17,8 +18,10 @@ package enum HostPlaces {
   static func resolve(_ binding: Binding, after earlier: Binding, runsPrograms: Bool)
     throws(CommandError) -> Binding
   {
-    runsPrograms
+    let containers =
+      runsPrograms
       ? try ContainerPlaces.local(binding, after: earlier.hosts)
       : ContainerPlaces.kept(binding, after: earlier.hosts)
+    return MachinePlaces.resolve(containers, after: earlier.hosts, runsPrograms: runsPrograms)
   }
 }

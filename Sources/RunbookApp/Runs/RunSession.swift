@@ -268,8 +268,9 @@ package struct RunSession {
       observe(.notice($0))
     }
     journal.tell { observe(.notice($0)) }
+    let guarded = await PlaceGuard(transport, for: opening.state, hosts)
     let driver = RunDriver(
-      opening: opening, journal: crashing(journal), transport: transport,
+      opening: opening, journal: crashing(journal), transport: guarded,
       clock: SystemClock(notBefore: before.lastEventAt),
       known: secrets, reporter: SessionReporter(store: store),
       files: LocalFileReading(), options: options, commands: commands, observe: observe)

@@ -8,12 +8,17 @@ import RunbookSystem
 /// An exact answer costs a few processes per host. If no configuration file distinguishes hosts
 /// (`UniformConfiguration`), one answer serves all. A class because connector threads share the cache.
 final class OpenSSHConfigurationReader: Sendable {
+  private typealias Answers = SharedAnswers<[String], OpenSSHConfiguration>
+
+  private static let answersOfProcess: Answers = Answers()
+
   private let options: SSHOptions
-  private let answers = SharedAnswers<[String], OpenSSHConfiguration>()
+  private let answers: Answers
   private let isUniform: Bool
 
   init(options: SSHOptions) {
     self.options = options
+    answers = options.readsConfigurationOnce ? Self.answersOfProcess : Answers()
     isUniform = UniformConfiguration.isUniform(configurationFile: options.configurationFile)
   }
 

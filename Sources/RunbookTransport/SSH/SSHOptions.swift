@@ -26,6 +26,8 @@ package struct SSHOptions: Sendable {
   /// Asks for passwords and passphrases; nil if nobody is at a terminal.
   package var prompter: LoginPrompter?
   package var concurrentLogins: Int = Limits.logins
+  /// Whether the configuration is read once for the whole process. Not for one that outlives a run.
+  package var readsConfigurationOnce: Bool = false
 
   package init(
     identities: [String] = [], knownHostsFile: String? = nil, acceptNewHostKeys: Bool = false,

@@ -32,6 +32,7 @@ struct HostOptions: ParsableArguments {
     var options = SSHOptions(
       identities: identity, knownHostsFile: knownHosts, acceptNewHostKeys: acceptNewHostKeys)
     if let logins = Self.logins { options.concurrentLogins = logins }
+    options.readsConfigurationOnce = true
     return options
   }
 

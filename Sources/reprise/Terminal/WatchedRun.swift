@@ -59,6 +59,7 @@ import Synchronization
   func drive(_ manner: Manner) async throws -> ExitStatus {
     let manner = manner.knowing(session.opening.state.description)
     var session = session
+    try await session.checkAliases(manner.hosts.access, manner.commands)
     do {
       for answer in manner.answers { try answer.check(against: session.opening.state) }
     } catch {
