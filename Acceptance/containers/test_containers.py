@@ -201,7 +201,7 @@ class Inventory(Inventoried):
             ("docker", "address", "a;id"),
             ("docker", "user", "$(id)"),
             ("docker", "ansible_docker_host", "--privileged"),
-            ("docker", "ansible_docker_extra_args", "--context prod"),
+            ("docker", "ansible_docker_extra_args", "--config /elsewhere"),
             ("podman", "reprise_via", "-oProxyCommand=id"),
             ("podman", "reprise_via", "box"),
             ("kubectl", "ansible_kubectl_namespace", "a --as=admin"),

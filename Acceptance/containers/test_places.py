@@ -151,6 +151,32 @@ class TwoDaemons(PlaceTest):
         self.reprise("resume", "r", "--yes")
         self.assert_staging_has("changed\n")
 
+    def test_an_inventory_chooses_the_daemon(self):
+        self.docker("context", "use", "prod")
+        for columns in (
+            {"ansible_docker_context": "staging"},
+            {"ansible_docker_extra_args": "--context staging"},
+            {"ansible_docker_extra_args": "-H " + self.staging.socket},
+        ):
+            self.inventory("docker", **columns)
+            self.reprise("exec", "box", "echo >>/srv/log")
+        plugin = {
+            "ansible_connection": "community.docker.docker_api",
+            "ansible_host": self.name,
+            "ansible_docker_api_version": "auto",
+            "ansible_docker_docker_host": self.staging.socket.replace("///", "//"),
+            "ansible_docker_timeout": 60,
+            "ansible_docker_tls": False,
+            "ansible_docker_use_ssh_client": False,
+            "ansible_docker_validate_certs": False,
+        }
+        listing = {"_meta": {"hostvars": {"box": plugin}}, "ungrouped": {"hosts": ["box"]}}
+        listing["all"] = {"children": ["ungrouped"]}
+        (self.place.directory / "plugin.json").write_text(json.dumps(listing))
+        self.reprise("exec", "box", "--inventory=plugin.json", "echo >>/srv/log")
+        self.assertEqual(self.staging.sh(self.name, "wc -l </srv/log"), "4\n")
+        self.assert_staging_has("log\n")
+
 
 class Podman(PlaceTest):
     def test_other_storage_stops_the_run(self):

@@ -8,12 +8,21 @@ struct RouteReader {
     let help: String
   }
 
-  /// For each program, the variables after `ansible_PROGRAM_` that become options of its `exec`.
+  /// For each program, the variables after `ansible_PROGRAM_` that become its options.
   private static let options: [ContainerClient.Program: KeyValuePairs<String, String>] = [
     .kubectl: [
       "kubeconfig": "kubeconfig", "config": "kubeconfig", "context": "context",
       "namespace": "namespace", "container": "container",
-    ]
+    ],
+    .docker: [
+      "ca_path": "tlscacert", "ca_cert": "tlscacert", "client_cert": "tlscert",
+      "client_key": "tlskey",
+    ],
+  ]
+  /// Those that Ansible's inventory plugin for Docker sets as well. The last four choose no daemon, and are ignored.
+  private static let daemonVariables: [String] = [
+    "context", "docker_host", "tls", "validate_certs", "api_version", "ssl_version", "tls_hostname",
+    "use_ssh_client",
   ]
 
   private let row: Inventory.Row
@@ -107,6 +116,7 @@ struct RouteReader {
     let (isPod, known) = (program == .kubectl, Self.options[program] ?? [:])
     let understood =
       known.map(\.key) + ["timeout", "extra_args"] + (isPod ? ["pod"] : ["host", "user"])
+      + (program == .docker ? Self.daemonVariables : [])
     // Another one may choose a daemon or a cluster, in which the name is another container.
     for variable in inventory.columns
     where variable.hasPrefix(prefix)
@@ -114,10 +124,16 @@ struct RouteReader {
     {
       if try value(variable) != nil { throw Self.unsupported(variable) }
     }
-    var options: [String] = []
+    let daemon = try daemon(of: program)
+    var options: [String] = daemon?.options ?? []
+    if program == .docker {
+      // The client takes even `--tlsverify=false` for a request to use TLS.
+      if try isOn(prefix + "tls") { options.append("--tls=true") }
+      if try isOn(prefix + "validate_certs") { options.append("--tlsverify=true") }
+    }
     for (variable, option) in known {
       guard let text = try word(prefix + variable) else { continue }
-      if option == "kubeconfig", text.first != "/" {
+      if option == "kubeconfig" || program == .docker, text.first != "/" {
         throw Problem(
           variable: prefix + variable, reason: "is not an absolute path",
           help: "a run may be resumed from another directory")
@@ -131,16 +147,42 @@ struct RouteReader {
     try Self.requirePlain(host.address, of: "address")
     if let user = host.user { try Self.requirePlain(user, of: "user") }
     host.route = .container(
-      ContainerClient(
-        program, options: options, on: try machine(extraArguments: prefix + "extra_args")))
+      ContainerClient(program, options: options, on: try machine(or: daemon?.login)))
     return host
   }
 
+  private func daemon(of program: ContainerClient.Program) throws(Problem) -> DockerDaemon? {
+    let prefix = "ansible_\(program.rawValue)_"
+    var chosen: (variable: String, daemon: DockerDaemon)?
+    for name in ["extra_args", "context", "docker_host"]
+    where program == .docker || name == "extra_args" {
+      guard let text = try value(prefix + name) else { continue }
+      let daemon: DockerDaemon? =
+        switch name {
+        case "context": DockerDaemon(arguments: "--context=" + text)
+        case "docker_host": DockerDaemon(url: text)
+        default: DockerDaemon(arguments: text)
+        }
+      guard let daemon, program == .docker || daemon.login != nil else {
+        throw Self.unsupported(prefix + name)
+      }
+      if let chosen, chosen.daemon != daemon {
+        throw Problem(
+          variable: prefix + name, reason: "chooses a daemon, and so does `\(chosen.variable)`",
+          help: "keep one of them")
+      }
+      chosen = (prefix + name, daemon)
+    }
+    return chosen?.daemon
+  }
+
+  private func isOn(_ variable: String) throws(Problem) -> Bool {
+    ["true", "yes", "on", "1"].contains(try value(variable)?.lowercased() ?? "")
+  }
+
   /// The host of `reprise_via`, or of `-H ssh://…`.
-  private func machine(extraArguments variable: String) throws(Problem) -> Host? {
-    let (via, arguments) = (try value("reprise_via"), try value(variable))
-    let daemon = arguments?.wholeMatch(of: #/(?:-H|--host)[ =]?ssh://([^\s/]+)/#)?.1
-    if arguments != nil, daemon == nil { throw Self.unsupported(variable) }
+  private func machine(or daemon: String?) throws(Problem) -> Host? {
+    let via = try value("reprise_via")
     if let name = via, let position = positions[name] {
       let other = inventory.rows[position]
       guard other.problem == nil,
@@ -155,7 +197,7 @@ struct RouteReader {
       machine.columns = [:]
       return machine
     }
-    guard let login = via ?? daemon.map(String.init) else { return nil }
+    guard let login = via ?? daemon else { return nil }
     guard let rows = HostList.parse(SourceFile(name: "", text: login))?.rows, rows.count == 1,
       rows[0].problem == nil
     else {
