@@ -111,6 +111,27 @@ class AnyEngine:
         self.place.reprise("resume", "r", "--override=reinstalled-host,lasting-check")
         self.assertEqual(self.log(), "b\n")
 
+    def test_a_container_that_was_only_read_may_be_replaced(self):
+        self.start()
+        self.place.write(
+            "r",
+            """step before on boxes { check `test -d /srv` }
+            step go { confirm "Go?" }
+            step again on boxes { check `test -d /srv` }
+            step wait { check `touch waits; test -e go` within 2m every 200ms }
+            step after on boxes { run `echo after >>/srv/log` rollback `:` }""",
+        )
+        self.place.reprise("run", "r", status=75)
+        self.engine.remove(self.name)
+        self.engine.start(self.name)
+        engine = self.place.spawn(REPRISE, "resume", "r", "--yes")
+        eventually((self.place.runbooks / "waits").exists)
+        self.engine.remove(self.name)
+        self.engine.start(self.name)
+        eventually(lambda: "hostLost" in self.place.reprise("history", "--events", "--json"))
+        (self.place.runbooks / "go").touch()
+        self.assertEqual((engine.wait(90), self.log()), (0, "after\n"))
+
     def test_files_arrive_whole_and_are_rolled_back(self):
         self.start()
         self.sh("echo old >/srv/conf; chmod 644 /srv/conf")

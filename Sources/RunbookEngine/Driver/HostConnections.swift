@@ -261,6 +261,7 @@ final class HostConnections {
       !isFirst || !run.state.owner.overrides.contains(.reinstalledHost)
     else { return false }
     if known.isReaddressed { return !run.state.owner.overrides.contains(.replacedHost) }
+    if isReplaceable(host) { return false }
     // A check or a rerun may settle that doubt, but brings back no earlier step.
     if run.state.isContainer(host),
       run.state.tasks.values.contains(where: {
@@ -275,6 +276,17 @@ final class HostConnections {
       }
       return attempt.attempt.purpose == .rollback
         || run.state.index.step(attempt.task.step)?.changesHost ?? true
+    }
+  }
+
+  /// Whether it is a container that holds no change and no lock of the run. Without a place, a container of the same
+  /// name could be in another daemon or cluster.
+  private func isReplaceable(_ host: Target) -> Bool {
+    guard let name = host.name, run.state.host(named: name)?.containerPlace != nil,
+      run.state.lockNames(on: name).isEmpty
+    else { return false }
+    return !run.state.tasks.values.contains {
+      run.state.site(of: $0.id) == host && run.state.hasChangedHost($0) && !$0.isUndoneWell
     }
   }
 
