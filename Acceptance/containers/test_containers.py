@@ -173,6 +173,45 @@ class Docker(AnyEngine, Inventoried):
         self.engine.start(self.name, more=["--volume=home:/root"])
         self.assertIn("lasting-check", self.replace_between_steps(more=["--volume=home:/root"]))
 
+    def recreate(self):
+        self.engine.remove(self.name)
+        self.engine.start(self.name, more=[f"--volume={self.name}:/srv"])
+
+    def test_backups_on_a_volume_outlive_the_container(self):
+        self.start()
+        self.recreate()
+        self.sh(
+            "cd /srv; umask 022; mkdir tree; echo old | tee conf lines tree/a; ln -s /srv /link"
+        )
+        (self.place.runbooks / "tree").mkdir()
+        for name in "ab":
+            (self.place.runbooks / "tree" / name).write_text("new\n")
+        self.place.write(
+            "r",
+            """step a on boxes { write "/srv/conf" { content "new" } }
+            step b on boxes { write "/link/lines" { line "new" } }
+            step c on boxes { write "/srv/lines" { line "newer" } }
+            step d on boxes { upload "tree/" to "/srv/tree/" }""",
+        )
+        self.place.reprise("run", "r")
+        self.recreate()
+        self.assertIn("/srv/.reprise-kept-0/", self.place.reprise("stash", "r"))
+        self.place.reprise("rollback", "r", "--yes")
+        self.assertEqual(
+            self.sh("cd /srv; grep -r . * | sort; ls -A").split(),
+            ["conf:old", "lines:old", "tree/a:old", "conf", "lines", "tree"],
+        )
+
+    def test_root_keeps_no_backup_where_another_user_could_swap_it(self):
+        self.start()
+        self.recreate()
+        self.sh("umask 022; echo old >/srv/conf; chown nobody /srv")
+        self.place.write("r", 'step a on boxes { write "/srv/conf" { content "new" } }')
+        self.place.reprise("run", "r")
+        self.assertEqual(self.sh("ls -A /srv"), "conf\n")
+        self.place.reprise("rollback", "r", "--yes")
+        self.assertEqual(self.sh("cat /srv/conf"), "old\n")
+
     def test_a_rerun_does_not_hide_a_replacement(self):
         self.start()
         self.place.write(

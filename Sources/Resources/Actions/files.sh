@@ -469,8 +469,43 @@ reprise_sync() {
   sync
 }
 
+# Sets _volumes to the directories that are mounted in a container, one per line. Empty on other hosts.
+reprise_list_volumes() {
+  _volumes=
+  [ -n "${REPRISE_IN_CONTAINER-}" ] && [ -r /proc/self/mounts ] || return 0
+  while read -r _ _volume _; do
+    case $_volume/ in // | /proc/* | /sys/* | /dev/*) continue ;; esac
+    if [ -d "$_volume" ]; then _volumes=$_volumes$_volume$_newline; fi
+  done < /proc/self/mounts
+}
+
+# Whether no other user can redirect root on the way into the directory $1.
+reprise_is_sheltered() (
+  reprise_walk "$1/." 2> /dev/null
+  [ -z "$_exposed" ] && [ "$_real" = "$1" ]
+)
+
+# Prints the backup directory of the volume that holds reprise_path, if there is one.
+reprise_volume_store() (
+  reprise_walk "$reprise_path" 2> /dev/null
+  reprise_list_volumes
+  while [ -n "$_real" ]; do
+    case $_newline$_volumes in *"$_newline$_real$_newline"*) break ;; esac
+    _real=${_real%/*}
+  done
+  if [ -n "$_real" ] && reprise_is_sheltered "$_real/.reprise-kept-$reprise_uid"; then
+    printf '%s\n' "$_real/.reprise-kept-$reprise_uid"
+  fi
+)
+
 # Sets _store to this user's backup directory. Creates it if $1 is not empty.
 reprise_find_store() {
+  # A volume outlives the container, and with it the home.
+  if [ -n "${REPRISE_IN_CONTAINER-}" ] && [ -n "${reprise_path-}" ]; then
+    _store=$(reprise_volume_store) || _store=
+    if [ -n "$_store" ] && [ -n "${1-}" ]; then mkdir -m 0700 -- "$_store" 2> /dev/null || :; fi
+    if reprise_is_own "$_store"; then return 0; fi
+  fi
   _store=${XDG_STATE_HOME:-${HOME-}/.local/state}/reprise/kept-files
   if [ -n "${1-}" ]; then reprise_make_private "$_store" 2> /dev/null || :; fi
   if reprise_is_own "$_store"; then return 0; fi
@@ -533,6 +568,12 @@ reprise_each_store() {
     "/var/tmp/reprise-kept-$reprise_uid" "/var/tmp/reprise-kept-$reprise_uid".* "/dev/shm/reprise-kept-$reprise_uid"; do
     "$@"
     if [ -n "$_is_found" ]; then return 0; fi
+  done
+  reprise_list_volumes
+  _unvisited=$_volumes
+  while [ -n "$_unvisited" ] && [ -z "$_is_found" ]; do
+    _store=${_unvisited%%"$_newline"*}/.reprise-kept-$reprise_uid _unvisited=${_unvisited#*"$_newline"}
+    if [ -d "$_store" ] && reprise_is_sheltered "$_store"; then "$@"; fi
   done
 }
 

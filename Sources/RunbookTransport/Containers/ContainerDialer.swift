@@ -20,8 +20,9 @@ package struct ContainerDialer: Dialer {
     guard let host = destination.host, let client = host.containerClient else {
       preconditionFailure("asked to dial a host that is no container")
     }
+    // File actions read the variable (files.sh).
     let check =
-      #"m=;for t in \#(Self.tools);do command -v $t >/dev/null||m="$m $t";done;[ -z "$m" ]&&exec "$@";echo "\#(Self.lackOfTools)$m""#
+      #"export REPRISE_IN_CONTAINER=1;m=;for t in \#(Self.tools);do command -v $t >/dev/null||m="$m $t";done;[ -z "$m" ]&&exec "$@";echo "\#(Self.lackOfTools)$m""#
     let whole =
       ContainerCommand(client).exec(["/bin/sh", "-c", check, "sh"], in: host)
       + command.trimmingPrefix("exec")
