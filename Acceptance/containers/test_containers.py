@@ -212,6 +212,14 @@ class Docker(AnyEngine, Inventoried):
         self.place.reprise("rollback", "r", "--yes")
         self.assertEqual(self.sh("cat /srv/conf"), "old\n")
 
+    def test_zombies_do_not_grow_with_the_steps(self):
+        self.start()
+        step = "on boxes { run `sleep 0.2` check `true` rollback `:` timeout 1m }"
+        self.place.write("r", "\n".join(f"step s{n} {step}" for n in range(30)))
+        self.place.reprise("run", "r")
+        zombies = self.sh("cat /proc/[0-9]*/status | grep -c '^State:.Z' || :")
+        self.assertLessEqual(int(zombies), 12)
+
     def test_a_rerun_does_not_hide_a_replacement(self):
         self.start()
         self.place.write(

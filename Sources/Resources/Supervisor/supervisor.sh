@@ -840,7 +840,8 @@ _run_timer() {
   # The trap uses `$!`, which is set as soon as `sleep` is forked; until then it is the wrapper's last job.
   _before=$!
   # KILL: a child that is not `sleep` yet still has our handler and would swallow a TERM.
-  trap '[ "$!" = "$_before" ] || kill -9 "$!" 2>/dev/null; exit 0' TERM
+  # It waits, because a container's first process may not reap an orphan.
+  trap '[ "$!" = "$_before" ] || { kill -9 "$!" && wait "$!"; } 2>/dev/null; exit 0' TERM
   _sleep "$1"
   if read -r _text 2>/dev/null <"$_orders"; then
     [ "$_text" ] || exit 0
