@@ -168,7 +168,7 @@ package struct RunState: Sendable {
     case .taskEnded(let id, let outcome):
       // A step with only a rollback may run again without an attempt.
       if tasks[id]?.changeLog.pinned != nil, tasks[id]?.attempts.isEmpty == true { closeChanges(of: id) }
-      parts.taskLedger.end(id, outcome, isCancelled: parts.lifecycle.cancelledBy != nil, at: time)
+      parts.taskLedger.end(id, outcome, isCancelled: cancelledBy != nil, at: time)
       retireAttempts(of: id)
       if tasks[id]?.isTouched != true { parts.corrections.update(id) }
       if outcome == .abandoned { loseOutputs(of: id) }
