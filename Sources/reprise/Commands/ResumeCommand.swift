@@ -19,7 +19,8 @@ struct ResumeCommand: Command {
       reprise resume 7f3c --rewind            the same, from the first step that differs
 
       Without RUN, resumes the most recent run if it is resumable and stopped less than a day ago. \
-      Otherwise it lists the resumable runs, starts nothing and exits with 64.
+      Otherwise, or if that is an `exec` and a runbook has stopped too, it lists the resumable \
+      runs, starts nothing and exits with 64.
 
       A run keeps its original runbook, inventory and inputs, and its --identity, --known-hosts \
       and --transport unless you override them. Completed tasks are left alone, running actions \
@@ -274,7 +275,7 @@ struct ResumeCommand: Command {
     let candidates = try await store.runs(limit: 1000).filter(\.isResumable)
     // Only a failed run can be a dead end, and finding out means reading all its events.
     if isRecent, candidates.contains(where: { $0.id == last.id }),
-      last.state != .ended(.failed) || candidates.count == 1
+      last.state != .ended(.failed) && !last.isOneOff || candidates.count == 1
     {
       return last
     }
@@ -287,8 +288,12 @@ struct ResumeCommand: Command {
       open.append(candidate)
     }
     // If no run is resumable, return the last one, so that the caller explains why it is not.
-    if open.isEmpty || isRecent && open.contains(where: { $0.id == last.id }) { return last }
-    let state = isRecent ? last.word : "of \(ClockText.local.dateAndMinute(last.lastEvent))"
+    if open.isEmpty { return last }
+    var state = isRecent ? last.word : "of \(ClockText.local.dateAndMinute(last.lastEvent))"
+    if isRecent, open.contains(where: { $0.id == last.id }) {
+      guard last.isOneOff, !open.allSatisfy(\.isOneOff) else { return last }
+      state = "a one-off command"
+    }
     let lines =
       [
         Line("Nothing was started: the most recently active run, \(last.id), is \(state)."),
