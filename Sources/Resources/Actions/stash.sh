@@ -501,8 +501,8 @@ reprise_displace() {
   done
 }
 
-# Before a rollback: sets changed=1 if a file in the way was created while the run was not active, or written while
-# a step with `no rollback` ran. Other files are moved aside and kept, without asking.
+# Before a rollback: sets changed=1 if a file in the way, at any depth, was created while the run was not active, or
+# written while a step with `no rollback` ran. Other files are moved aside and kept, without asking.
 reprise_compare_one() {
   [ -e "$place/$number.from" ] || return 0
   here=$(reprise_device "$place")
@@ -511,11 +511,32 @@ reprise_compare_one() {
     name=${back##*/}
     if [ ! -e "$back" ] && [ ! -L "$back" ]; then continue; fi
     if [ ! -e "$directory/$name" ] && [ ! -L "$directory/$name" ]; then continue; fi
-    if { ! reprise_is_of_run W "$directory/$name" || reprise_holds_staying "$directory/$name"; } && ! reprise_never_left "$back"; then
-      echo "$directory/$name is new"
+    newer=$directory/$name
+    if reprise_is_of_run W "$newer" && ! reprise_holds_staying "$newer"; then
+      newer=$(reprise_find_newer "$newer") || continue
+    fi
+    if ! reprise_never_left "$back"; then
+      echo "$newer is new"
       changed=1
     fi
   done
+}
+
+# Prints an entry below $1 that was created after the stash, while the run was not active. Fails if there is none.
+reprise_find_newer() {
+  [ -d "$1" ] && [ ! -L "$1" ] && reprise_read_time Y "$place/$number.from" || return 1
+  stashed=$_at
+  # As in reprise_is_of_run, where the filesystem does not know when a file was made.
+  if reprise_read_time W "$1"; then kind=W late=0; else kind=Y late=3000; fi
+  find "$1" -xdev -mindepth 1 -exec stat -c "%.9$kind %n" -- {} + 2> /dev/null | (
+    while read -r time entry; do
+      if reprise_parse_time "$time" && [ "$_at" -gt "$stashed" ] && ! reprise_is_within "$reprise_idle" "$((_at + _blur))" "$late"; then
+        printf '%s\n' "$entry"
+        exit 0
+      fi
+    done
+    exit 1
+  )
 }
 
 # Whether anything below $1 was last modified while a step with `no rollback` ran.
