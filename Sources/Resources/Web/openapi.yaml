@@ -337,7 +337,7 @@ paths:
                   minItems: 1
                   description: As `reprise resume --override`; needs the role `force`
                   items:
-                    enum: [lasting-check, moved-role, missed-step, reinstalled-host, replaced-host, rollback-lock, lost-copy, skipped-guard, short-list, window, freeze]
+                    enum: [lasting-check, moved-role, missed-step, reinstalled-host, replaced-host, rollback-lock, lost-copy, skipped-guard, short-list, later-runs, window, freeze]
                 secrets: {$ref: "#/components/schemas/Secrets"}
                 ignoreDrift: {type: boolean, description: As `reprise resume --ignore-drift`}
                 allHosts: {type: boolean, description: Drop the `--limit` of the last resume}
@@ -417,7 +417,7 @@ paths:
                 seen: {$ref: "#/components/schemas/Revision"}
                 task: {$ref: "#/components/schemas/Task"}
                 repeatIrreversible: {type: boolean, description: "Run the `no rollback` steps in the way again. Without it, such a step refuses the rewind."}
-                override: {type: array, minItems: 1, items: {enum: [window, freeze]}}
+                override: {type: array, minItems: 1, items: {enum: [later-runs, window, freeze]}}
                 secrets: {$ref: "#/components/schemas/Secrets"}
       responses: *decided
   /runs/{run}/continue:
@@ -508,7 +508,7 @@ components:
             required: [seen, task]
             additionalProperties: false
             properties:
-              override: {type: array, minItems: 1, items: {enum: [window, freeze]}}
+              override: {type: array, minItems: 1, items: {enum: [later-runs, window, freeze]}}
               secrets: {$ref: "#/components/schemas/Secrets"}
               seen: {$ref: "#/components/schemas/Revision"}
               task: {$ref: "#/components/schemas/Task"}

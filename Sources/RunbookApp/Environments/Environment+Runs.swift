@@ -93,28 +93,4 @@ extension RunState {
       }
     }
   }
-
-  private var isEnding: Bool {
-    rollbacks[Instance("")] != nil && !isRollbackHalted || cancelledBy != nil && outcome == nil
-  }
-}
-
-extension RunSession {
-  /// Refuses a resume while the environment is closed, and releases the run. A standby leaves the reason in the journal.
-  package func checkBlackout() async throws(CommandError) {
-    guard !isHandover, let blackout = opening.state.blackout() else { return }
-    if Person.isStandby { await leave(.blackout(blackout)) }
-    await journal.release()
-    throw .blackout(blackout)
-  }
-
-  /// A window that closes stops no run, so neither does a change of its process.
-  private var isHandover: Bool {
-    let owner = before.owner
-    let wasAtWork =
-      owner.stopReason == nil || owner.stopReason == .queued && owner.name.hasPrefix("standby@")
-    let isRecent = before.lastEventAt.map { SystemClock.wall < $0 + 900_000 } ?? false
-    return Person.isStandby && wasAtWork
-      && (isRecent || !before.inFlight.isEmpty || !before.questions.isEmpty)
-  }
 }

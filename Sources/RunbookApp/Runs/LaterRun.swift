@@ -14,15 +14,41 @@ package struct LaterRun: Sendable {
   @MainActor package static func all(after old: RunState, in store: any RunStore)
     async throws(JournalError) -> [LaterRun]
   {
-    let (own, locks) = (Changes(of: old), Set(old.lockNamesOfPlan))
-    guard old.hasSomethingToUndo || !old.barrier().isEmpty, !locks.isEmpty || !own.files.isEmpty,
-      let first = own.first
+    let own = Changes(of: old)
+    guard old.hasSomethingToUndo || !old.barrier().isEmpty, let first = own.first else { return [] }
+    // Consent to resume the run is no consent to undo it.
+    let overridden = old.rollbacks[Instance("")] == nil ? nil : old.laterRunsOverriddenAt
+    return try await all(meeting: own, of: old, since: max(first, overridden ?? first), in: store) {
+      _ in true
+    }
+  }
+
+  /// The runs that were started after a stopped one, and whose work it could overwrite if it went on. A one-off
+  /// command does not count: that is how people mend a run.
+  @MainActor static func all(overtaking old: RunState, in store: any RunStore)
+    async throws(JournalError) -> [LaterRun]
+  {
+    guard let started = old.startedAt,
+      old.index.steps.contains(where: { $0.changesHost || $0.rollbackBlock != nil })
     else { return [] }
-    let since = max(first, old.laterRunsOverriddenAt ?? first)
+    var own = Changes(of: old, withDirectories: true)
+    own.addPlannedFiles(of: old)
+    let since = max(started, old.laterRunsOverriddenAt ?? started)
+    return try await all(meeting: own, of: old, since: since, in: store) {
+      $0.started > started && !$0.isOneOff
+    }
+  }
+
+  @MainActor private static func all(
+    meeting own: Changes, of old: RunState, since: Timestamp, in store: any RunStore,
+    where counts: (RunSummary) -> Bool
+  ) async throws(JournalError) -> [LaterRun] {
+    let locks = Set(old.lockNamesOfPlan)
+    guard !locks.isEmpty || !own.files.isEmpty else { return [] }
     let ownHostLocks = hostLocks(of: old)
     var found: [LaterRun] = []
     for run in try await store.runs(limit: Int(Int32.max))
-    where run.id != old.runID && run.lastEvent >= since {
+    where run.id != old.runID && run.lastEvent >= since && counts(run) {
       if found.count == Limits.laterRuns { break }
       guard !run.needsNewerVersion else {
         if run.identity == old.identity {
@@ -33,7 +59,7 @@ package struct LaterRun: Sendable {
       }
       let state = try await store.state(of: run.id)
       if state.outcome == nil, !locks.isDisjoint(with: state.lockNames) { return [] }
-      let changes = Changes(of: state, since: since)
+      let changes = Changes(of: state, since: since, withDirectories: own.hasDirectories)
       let files = changes.files.filter { file in own.files[file.key]?.isEmpty == false }.flatMap {
         place, paths in
         paths.filter { path in own.files[place, default: []].contains { overlap($0, path) } }
@@ -87,8 +113,13 @@ private struct Changes {
   private(set) var first: Timestamp?
   /// The paths on each machine. Inventories may name one machine differently, so its address stands for it.
   private(set) var files: [String: Set<String>] = [:]
+  /// Whether the destination of a directory upload is among the paths.
+  let hasDirectories: Bool
 
-  init(of state: RunState, since: Timestamp = Timestamp(milliseconds: 0)) {
+  init(
+    of state: RunState, since: Timestamp = Timestamp(milliseconds: 0), withDirectories: Bool = false
+  ) {
+    hasDirectories = withDirectories
     for task in state.tasks.values
     where state.hasChangedHost(task) && !task.isUndoneWell && !state.isUnchanged(task) {
       guard let start = state.lastForwardAttempt(of: task)?.startedAt, start >= since else {
@@ -96,16 +127,32 @@ private struct Changes {
       }
       first = min(first ?? start, start)
       guard let step = state.index.step(task.id.step), step.changesFiles else { continue }
-      let templates: [Template] =
-        switch step.action {
-        case .upload(_, let path, _, _)?: [path]
-        case .stash(let globs, _)?: globs
-        default: [step.action?.file].compactMap(\.self)
-        }
-      let machine = task.id.host.flatMap(state.host(named:))?.machine
-      files[machine ?? "", default: []].formUnion(
-        templates.map { state.text($0, for: task.id, environment: step.environment) })
+      addFiles(of: task.id, step, in: state, isAhead: false)
     }
+  }
+
+  /// Adds the paths of all file actions, as far as they are known yet.
+  mutating func addPlannedFiles(of state: RunState) {
+    let omitted = Set(state.binding.omitted ?? [])
+    for step in state.index.steps where step.changesFiles && !omitted.contains(step.path) {
+      let targets: [Target] = step.group.map { state.pool(of: $0).map(Target.host) } ?? [.local]
+      for target in targets {
+        addFiles(of: TaskID(step.path, on: target), step, in: state, isAhead: true)
+      }
+    }
+  }
+
+  private mutating func addFiles(of id: TaskID, _ step: Step, in state: RunState, isAhead: Bool) {
+    let templates: [Template] =
+      switch step.action {
+      case .upload(_, let path, _, _)?: [path]
+      case .uploadDirectory(_, let path, _, _)? where hasDirectories: [path]
+      case .stash(let globs, _)?: globs
+      default: [step.action?.file].compactMap(\.self)
+      }
+    let machine = id.host.flatMap(state.host(named:))?.machine
+    files[machine ?? "", default: []].formUnion(
+      templates.map { state.text($0, for: id, environment: step.environment, isAhead: isAhead) })
   }
 }
 

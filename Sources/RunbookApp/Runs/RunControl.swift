@@ -26,7 +26,7 @@ import RunbookSystem
     case expired
     case notApprover
     case lacks(Role)
-    /// The rollback needs the override `later-runs`. These are the ids of the runs, if the guest may see them.
+    /// The decision needs the override `later-runs`. These are the ids of the runs, if the guest may see them.
     case laterRuns([String])
     case invalidValue(String)
     case blackout(Blackout)
@@ -92,9 +92,7 @@ import RunbookSystem
         return .recorded
       }
       let arguments = decision.arguments(for: state)
-      if arguments.first == "resume", let blackout = state.blackout(overriding: Set(overrides)) {
-        throw Refusal.blackout(blackout)
-      }
+      if arguments.first == "resume" { try await admit(state, overriding: overrides, for: guest) }
       try await launcher.takeOver(
         run, arguments + overrides.map(\.argument), as: person,
         secrets: HandedSecrets(secrets, for: state.plan))
@@ -210,20 +208,31 @@ import RunbookSystem
       _ = try await load(correction.run.id, seen: nil, for: guest, roles: [.force])
     }
     let state = try await store.state(of: correction.run.id)
-    if let blackout = state.blackout(overriding: Set(overrides)) {
-      throw Refusal.blackout(blackout)
-    }
+    try await admit(state, overriding: overrides, for: guest)
     try await launcher.takeOver(
       correction.run, correction.arguments + overrides.map(\.argument), as: guest.name,
       secrets: HandedSecrets(secrets, for: state.plan))
   }
 
+  /// The command checks again, but can refuse only with a text.
+  private func admit(
+    _ state: RunState, overriding overrides: [Safeguard], for guest: Invitations.Guest
+  ) async throws {
+    switch try await Obstacle.toContinue(state, overriding: Set(overrides), in: store) {
+    case .closed(let blackout)?: throw Refusal.blackout(blackout)
+    case .laterRuns(let later)?:
+      throw Refusal.laterRuns(later.map(\.summary).filter(guest.sees).map(\.id))
+    case nil: break
+    }
+  }
+
   /// Resumes a run after an answer, unless a standby will or somebody else already has.
   private func resume(_ id: String, after asking: RunState, by person: String) async throws {
     let (run, state) = try await (store.summary(of: id), store.state(of: id))
-    guard run.isResumable, run.state != .stopped(.queued), state.blackout() == nil,
+    guard run.isResumable, run.state != .stopped(.queued),
       state.plan.promptedSecrets.isEmpty,
-      state.owner.epoch == asking.owner.epoch + 1
+      state.owner.epoch == asking.owner.epoch + 1,
+      try await Obstacle.toContinue(state, in: store) == nil
     else { return }
     let arguments = RunDecision.resume(ignoresDrift: false).arguments(for: state)
     try await launcher.takeOver(run, arguments, as: person)

@@ -75,8 +75,8 @@ extension Safeguard {
   package static func overridable(by command: String) -> [Safeguard] {
     switch command {
     case "run": [.skippedGuard, .shortList] + calendar
-    case "accept", "rerun", "skip-rollback", "rewind": calendar
-    case "resume": allCases.filter { $0 != .laterRuns }
+    case "accept", "rerun", "skip-rollback", "rewind": [.laterRuns] + calendar
+    case "resume": allCases
     case "rollback": [.reinstalledHost, .rollbackLock, .lostCopy, .laterRuns]
     default: []
     }

@@ -190,7 +190,8 @@ package struct ClosingText {
     case .answered: return failures + owed + last("stopped", ", and has its answer. To continue now:  ")
     case .rewound: return owed + last("has rewound", ". To continue with the edited runbook:  ")
     case .blackout(let blackout):
-      return failures + owed + alternatives + last("stopped", ": \(blackout.reason). To continue when it is open:  ")
+      let lead = blackout.safeguards == [.laterRuns] ? "To see which" : "To continue when it is open"
+      return failures + owed + alternatives + last("stopped", ": \(blackout.reason). \(lead):  ")
     case .detached where situation.next.main == .resumeOnAllHosts:
       let hosts = Words.list(state.deferredHosts)
       let lead =

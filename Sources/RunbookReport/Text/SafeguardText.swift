@@ -50,8 +50,8 @@ extension ReportWords {
         "Runs although the environment is frozen.", "S'exécute malgré le gel de l'environnement.")
     case .laterRuns:
       self(
-        "Rolls back a run on which later runs may have built.",
-        "Défait une exécution dont de plus récentes peuvent dépendre.")
+        "Resumes or rolls back a run, although that may undo the work of later ones.",
+        "Reprend ou défait une exécution, au risque d'annuler le travail de plus récentes.")
     }
   }
 }

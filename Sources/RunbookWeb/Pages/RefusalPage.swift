@@ -66,6 +66,13 @@ extension Visit {
 }
 
 extension Blackout {
+  init(laterRuns ids: [String]) {
+    self.init(
+      safeguards: [.laterRuns],
+      reason: "Later runs have held this run's lock or changed its files"
+        + (ids.isEmpty ? "" : ": " + ids.joined(separator: ", ")))
+  }
+
   var refusal: String {
     "\(reason). To go ahead anyway needs the role `force` and the override \(Words.list(safeguards.map { "`\($0.rawValue)`" }))."
   }

@@ -63,7 +63,8 @@ import RunbookReport
       }
       try await control.apply(
         chosen, secrets: SecretFields.read(visit.form),
-        overriding: Safeguard.all(in: visit.form).filter(Safeguard.calendar.contains),
+        overriding: Safeguard.all(in: visit.form).filter(
+          Safeguard.overridable(by: "rewind").contains),
         by: visit.guest)
       return .redirect(to: Markup.address("run", id))
     } catch RunControl.Refusal.notAvailable, RunControl.Refusal.stale {
@@ -71,6 +72,10 @@ import RunbookReport
     } catch RunControl.Refusal.blackout(let blackout) {
       return visit.page(
         refusing: blackout, mayOverride: visit.guest.roles(on: state).contains(.force), run: id)
+    } catch RunControl.Refusal.laterRuns(let ids) {
+      return visit.page(
+        refusing: Blackout(laterRuns: ids),
+        mayOverride: visit.guest.roles(on: state).contains(.force), run: id)
     } catch let refusal as RunLauncher.Refusal {
       return try await form(visit, refusal: refusal.reason)
     } catch let error as CommandError {

@@ -72,6 +72,8 @@ import RunbookReport
     } catch let refusal as RunControl.Refusal {
       switch refusal {
       case .stale, .notAvailable, .noSuchHost: note = "stale"
+      case .laterRuns(let ids) where decision?.name != "rollback":
+        return try await page(refusing: Blackout(laterRuns: ids), visit)
       case .changed, .laterRuns:
         if let decision {
           let query = decision.fields + [("note", "changed")]
@@ -79,11 +81,7 @@ import RunbookReport
         }
         note = "reworded"
       case .lacks: throw refusal
-      case .blackout(let blackout):
-        return visit.page(
-          refusing: blackout,
-          mayOverride: try await visit.guest.roles(on: runs.facts(of: run).state).contains(.force),
-          run: run)
+      case .blackout(let blackout): return try await page(refusing: blackout, visit)
       case .forbiddenPath: note = "path"
       case .beingTakenOver: note = "takeover"
       case .notAsked: note = "answered"
@@ -97,6 +95,12 @@ import RunbookReport
       return visit.page(refusing: refusal.reason, back: Markup.address("run", run))
     }
     return .redirect(to: Markup.address("run", run, query: [("note", note)]))
+  }
+
+  private func page(refusing blackout: Blackout, _ visit: Visit) async throws -> Response {
+    let run = try visit.parameter("run")
+    let roles = try await visit.guest.roles(on: runs.facts(of: run).state)
+    return visit.page(refusing: blackout, mayOverride: roles.contains(.force), run: run)
   }
 }
 

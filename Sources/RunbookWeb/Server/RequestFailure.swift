@@ -89,13 +89,7 @@ struct RequestFailure {
     case .notApprover: (.forbidden, "notApprover", "You are not an approver for that question.")
     case .blackout(let blackout): (.conflict, "blackout", blackout.refusal)
     case .lacks(let role): (.forbidden, "forbidden", role.lack)
-    case .laterRuns(let ids):
-      (
-        .conflict, "laterRuns",
-        "Later runs have held this run's lock or changed its files"
-          + (ids.isEmpty ? "" : ": " + ids.joined(separator: ", "))
-          + ". Nothing was done. To roll back anyway needs the role `force` and the override `later-runs`."
-      )
+    case .laterRuns(let ids): (.conflict, "laterRuns", Blackout(laterRuns: ids).refusal)
     case .forbiddenPath(let reason): (.conflict, "invalidValue", reason)
     case .invalidValue(let reason): (.conflict, "invalidValue", "Invalid answer: \(reason).")
     }

@@ -24,7 +24,8 @@ struct ResumeCommand: Command {
 
       A run keeps its original runbook, inventory and inputs, and its --identity, --known-hosts \
       and --transport unless you override them. Completed tasks are left alone, running actions \
-      are reattached, and failed tasks are retried.
+      are reattached, and failed tasks are retried. If later runs have held this run's lock or \
+      changed its files, it names them and asks. Without a terminal it exits with 75.
 
       `--adopt` shows how the edited runbook differs and asks for confirmation (`--yes` confirms \
       only that, and undoes nothing). If a finished step differs, it exits with 75 and prints two \
@@ -71,7 +72,7 @@ struct ResumeCommand: Command {
   @Option(help: ArgumentHelp("Undo the run back to this step or phase, and go forward again.", valueName: "step[#batch]"))
   var rewindTo: String?
   @OptionGroup var override: OverrideOption
-  @Flag(help: "Override all those safeguards but the last four. Prefer --override.")
+  @Flag(help: "Override all those safeguards but the last five. Prefer --override.")
   var ignoreDrift = false
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
   @OptionGroup var answers: AnswerOptions
@@ -249,7 +250,7 @@ struct ResumeCommand: Command {
         "run \(summary.id) has advanced since the changes were shown",
         help: "review them again: `\(manner.commands.resume(summary.id, " --adopt"))`")
     }
-    try await session.checkBlackout()
+    guard try await session.admit(agrees: { agrees(despite: $0, to: summary.id, manner) }) else { return .stopped }
     let earlier = await EarlierRuns.of(summary.identity, in: store, but: summary.id)
     return try await WatchedRun(
       session: session, expected: earlier.lengths, introduction: introduction(session.opening)

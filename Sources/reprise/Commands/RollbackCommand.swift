@@ -80,7 +80,7 @@ struct RollbackCommand: Command {
     let isCopyLost = copyIsLost || overrides.contains(.lostCopy)
     let later = state.copiedTo == nil || isCopyLost ? try await LaterRun.all(after: state, in: store) : []
     if dryRun {
-      manner.output.write(lines(about: later).rendered(manner.style))
+      question(about: later, manner).show()
       let preview = state.rollbackPreview(pastPointOfNoReturn: override != nil)
       let note = Line(
         "Dry run: nothing was changed, and the hosts were not checked for newer changes.")
@@ -124,29 +124,21 @@ struct RollbackCommand: Command {
     return status
   }
 
-  private func lines(about later: [LaterRun]) -> [Line] {
-    if later.isEmpty { return [] }
-    return [Line("Later runs may have built on this one. A rollback can undo their work too:", .attention)]
-      + later.map { run in
-        var line = Line("  ")
-        line.append(run.summary.id, .strong)
-        line.append("  \(run.summary.identity), \(ClockText.local.dateAndMinute(run.summary.started)): " + run.reason(ReportWords(.en)))
-        return line
-      }
+  @MainActor private func question(about later: [LaterRun], _ manner: WatchedRun.Manner) -> LaterRunsQuestion {
+    LaterRunsQuestion(
+      runs: later, heading: "Later runs may have built on this one. A rollback can undo their work too:", manner: manner)
   }
 
   @MainActor private func agrees(
     despite later: [LaterRun], to run: String, isOverridden: Bool, _ manner: WatchedRun.Manner
   ) -> Bool {
-    manner.output.write(lines(about: later).rendered(manner.style))
-    if isOverridden || consent.confirmsAll { return true }
-    if manner.isAttended, Terminal.isYes(to: "Roll back run \(run) anyway?", on: manner.output) { return true }
     let flags =
       (pastPointOfNoReturn ? " --past-point-of-no-return" : "") + (copyIsLost ? " --copy-is-lost" : "")
       + Commands.without(without.hosts) + overriding.given.map { " --override " + $0 }.joined() + Safeguard.flag([.laterRuns])
     let lead = Line("Nothing was undone. Roll those back first, newest first, or:  ")
-    manner.output.write(lead.ending(with: manner.commands.rollback(run + flags)).rendered(manner.style))
-    return false
+    return question(about: later, manner).isAgreed(
+      "Roll back run \(run) anyway?", isOverridden: isOverridden,
+      refusal: lead.ending(with: manner.commands.rollback(run + flags)))
   }
 
   /// The latest earlier run, finished or not, whose changes are still in place. A later run finds that work

@@ -1,0 +1,98 @@
+"""An old run is not resumed over the work of a later one, by whatever way."""
+
+import shlex
+
+from served import REPRISE, ServedTest, eventually
+
+READY = "input v: int step ready { check `test $v != 1 || test -e fixed` }\n"
+SWITCH = "step switch { run `echo $v > current` rollback `rm current` }\n"
+LOCK = 'lock "release"\n'
+
+
+class LaterRuns(ServedTest):
+    def writing(self):
+        return f'step put {{ write "{self.place.runbooks}/current" {{ content "$v" }} }}\n'
+
+    def current(self):
+        return (self.place.runbooks / "current").read_text().strip()
+
+    def overtake(self, steps):
+        """Release 1 fails before it changes anything, and release 2 succeeds."""
+        self.place.write("work", READY + steps)
+        self.place.reprise("run", "work", "--input=v=1", status=1)
+        self.place.reprise("run", "work", "--input=v=2")
+        (self.place.runbooks / "fixed").touch()
+        new, old = self.place.runs()
+        return old["run"], new["run"]
+
+    def test_the_command_names_them_and_prints_the_way_past(self):
+        old, new = self.overtake(LOCK + SWITCH)
+        refusal = self.place.reprise("resume", old, status=75)
+        self.assertIn(new, refusal)
+        self.place.reprise("resume", old, "--ignore-drift", status=75)
+        self.place.reprise("resume", old, "--adopt", "--yes", status=75)
+        self.assertEqual(self.current(), "2")
+        self.place.reprise(*shlex.split(refusal[refusal.index("reprise resume") :])[1:])
+        self.assertEqual(self.current(), "1")
+        self.assertIn("later-runs", self.place.reprise("history", old))
+
+    def test_a_file_that_the_run_has_yet_to_write_counts(self):
+        old, _ = self.overtake(self.writing())
+        self.place.reprise("resume", old, status=75)
+        self.assertEqual(self.current(), "2")
+        self.place.reprise("resume", old, "--yes")
+        self.assertIn("later-runs", self.place.reprise("history", old))
+
+    def test_work_that_was_undone_does_not_count(self):
+        old, new = self.overtake(LOCK + SWITCH)
+        self.place.reprise("rollback", new)
+        self.place.reprise("resume", old)
+
+    def test_a_yielding_run_expects_others(self):
+        old, _ = self.overtake('lock "release" yielding\n' + SWITCH)
+        self.place.reprise("resume", old)
+
+    def test_a_command_that_mends_the_run_does_not_count(self):
+        place = self.place
+        (place.runbooks / "site.runbook").write_text(LOCK)
+        (place.directory / "here.csv").write_text("name,reprise_connection\nh,local\n")
+        place.write("work", READY + SWITCH)
+        place.reprise("run", "work", "--input=v=1", status=1)
+        place.reprise("exec", "all", "--inventory=here.csv", f"touch {place.runbooks}/fixed")
+        place.reprise("resume", "work")
+
+    def test_consent_to_resume_is_none_to_roll_back(self):
+        place = self.place
+        place.write("work", LOCK + SWITCH + READY)
+        place.reprise("run", "work", "--input=v=1", status=1)
+        place.reprise("run", "work", "--input=v=2")
+        new, old = (run["run"] for run in place.runs())
+        place.reprise("resume", old, "--override=later-runs", status=1)
+        place.reprise("resume", old, status=1)
+        self.assertIn(new, place.reprise("rollback", old, "--dry-run"))
+        place.reprise("rollback", old, status=75)
+
+    def test_a_guest_needs_force(self):
+        old, new = self.overtake(LOCK + SWITCH)
+        self.place.serve()
+        ada, lead = self.place.invite("ada", "--role=operate"), self.place.invite("lead")
+        run = ada.api(f"/runs/{old}")
+        refusal = ada.decide(run, "resume", 409)
+        self.assertEqual((refusal["error"], new in refusal["message"]), ("laterRuns", True))
+        ada.decide(run, "resume", 403, override=["later-runs"])
+        for guest in (ada, lead):
+            page = guest.submit(f"/run/{old}/resume", seen=run["revision"]).text
+            self.assertEqual('name="override" value="later-runs"' in page, guest is lead)
+        self.assertEqual(self.current(), "2")
+        lead.wait(lead.decide(run, "resume", override=["later-runs"]), "succeeded")
+
+    def test_a_standby_stops_and_says_why(self):
+        place = self.place
+        place.write("work", 'input v: int step go { confirm "Go?" }\n' + self.writing())
+        place.reprise("run", "work", "--input=v=1", status=75)
+        place.reprise("run", "work", "--input=v=2", "--yes")
+        old = place.runs()[1]["run"]
+        place.reprise("approve", old, "go")
+        place.spawn(REPRISE, "standby")
+        eventually(lambda: "--override later-runs" in place.reprise("show", old, status=None))
+        self.assertEqual(self.current(), "2")

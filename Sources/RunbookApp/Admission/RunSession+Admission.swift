@@ -1,0 +1,42 @@
+import RunbookCore
+import RunbookEngine
+import RunbookSystem
+
+extension RunSession {
+  /// Decides whether a run that was taken over may go on. If not, it is released; a standby leaves the reason in the journal.
+  ///
+  /// - Parameter agrees: whether the operator goes on in spite of these runs. A yes is journaled as an override.
+  /// - Returns: false if the operator did not agree.
+  /// - Throws: `blackout` while an environment is closed.
+  @MainActor package mutating func admit(agrees: ([LaterRun]) -> Bool) async throws -> Bool {
+    if isHandover { return true }
+    let obstacle: Obstacle?
+    do {
+      obstacle = try await Obstacle.toContinue(opening.state, after: before, in: store)
+    } catch {
+      await journal.release()
+      throw error
+    }
+    guard let obstacle else { return true }
+    if case .laterRuns(let later) = obstacle, agrees(later), let time = opening.facts.last?.time {
+      let fact = Fact(time: time, event: .overridden(.laterRuns, by: Person.current.description))
+      opening.state.apply(fact)
+      opening.facts.append(fact)
+      return true
+    }
+    if Person.isStandby { await leave(.blackout(obstacle.blackout)) }
+    await journal.release()
+    if case .closed(let blackout) = obstacle { throw CommandError.blackout(blackout) }
+    return false
+  }
+
+  /// A window that closes stops no run, so neither does a change of its process.
+  private var isHandover: Bool {
+    let owner = before.owner
+    let wasAtWork =
+      owner.stopReason == nil || owner.stopReason == .queued && owner.name.hasPrefix("standby@")
+    let isRecent = before.lastEventAt.map { SystemClock.wall < $0 + 900_000 } ?? false
+    return Person.isStandby && wasAtWork
+      && (isRecent || !before.inFlight.isEmpty || !before.questions.isEmpty)
+  }
+}

@@ -1,0 +1,32 @@
+import RunbookApp
+import RunbookReport
+import RunbookSystem
+
+/// Names the later runs whose work a command may undo, and asks whether to go on.
+@MainActor struct LaterRunsQuestion {
+  let runs: [LaterRun]
+  let heading: String
+  let manner: WatchedRun.Manner
+
+  func show() {
+    if runs.isEmpty { return }
+    let rows = runs.map { run in
+      var line = Line("  ")
+      line.append(run.summary.id, .strong)
+      line.append(
+        "  \(run.summary.identity), \(ClockText.local.dateAndMinute(run.summary.started)): "
+          + run.reason(ReportWords(.en)))
+      return line
+    }
+    manner.output.write(([Line(heading, .attention)] + rows).rendered(manner.style))
+  }
+
+  /// - Parameter refusal: what to print without a yes.
+  func isAgreed(_ question: String, isOverridden: Bool = false, refusal: [Line]) -> Bool {
+    show()
+    if isOverridden || manner.confirmsAll { return true }
+    if manner.isAttended, Terminal.isYes(to: question, on: manner.output) { return true }
+    manner.output.write(refusal.rendered(manner.style))
+    return false
+  }
+}
