@@ -17,16 +17,21 @@ extension DatabaseStore {
       if db is PostgresDatabase { try OptionalTable.lockPostgres(db) }
       try Self.settings.create(db)
       guard try Self.setting(name, db) == old else { return false }
-      try db.run(
-        """
-        INSERT INTO setting (name, value) VALUES (?, ?)
-        ON CONFLICT (name) DO UPDATE SET value = excluded.value
-        """, name, new)
+      try Self.set(name, to: new, db)
       return true
     }
   }
 
-  private static func setting(_ name: String, _ db: any Database) throws -> String? {
+  static func set(_ name: String, to value: String, _ db: any Database) throws {
+    try settings.create(db)
+    try db.run(
+      """
+      INSERT INTO setting (name, value) VALUES (?, ?)
+      ON CONFLICT (name) DO UPDATE SET value = excluded.value
+      """, name, value)
+  }
+
+  static func setting(_ name: String, _ db: any Database) throws -> String? {
     guard try settings.exists(db) else { return nil }
     return try db.first("SELECT value FROM setting WHERE name = ?", name) { try $0.text(0) }
   }

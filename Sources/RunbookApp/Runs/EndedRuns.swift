@@ -12,6 +12,8 @@ enum EndedRuns {
     return (Terminal.environment("XDG_STATE_HOME") ?? home).map { $0 + "/reprise/" + run }
   }
 
+  static func hasDirectory(of run: String) -> Bool { directory(of: run).map(TextFile.exists) ?? false }
+
   static func has(_ run: String, _ mark: String) -> Bool {
     guard let path = directory(of: run).map({ $0 + "/ended" }),
       let file = try? TextFile.read(path)

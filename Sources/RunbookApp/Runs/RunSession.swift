@@ -41,7 +41,7 @@ package struct RunSession {
     overrides: Set<Safeguard> = [], previewed: [String: String] = [:], environment: Environment? = nil,
     provenance: Provenance? = nil, options: DriveOptions
   ) async throws(JournalError) -> RunSession {
-    let id = if let key { try await key.newRunID(in: store) } else { try await store.newRunID() }
+    let id = if let key { try await key.newRunID(in: store) } else { try await store.unusedRunID() }
     var description = RunDescription(
       id: id, runbook: plan.name, title: plan.title,
       operator: Person.current.name, machine: Person.current.machine,

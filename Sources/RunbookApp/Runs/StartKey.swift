@@ -1,5 +1,6 @@
 import RunbookCore
 import RunbookEngine
+import RunbookStore
 import RunbookSystem
 
 /// An idempotency key, with a digest of the request that it came with.
@@ -33,32 +34,50 @@ package struct StartKey: Hashable, Sendable, CustomStringConvertible {
 
   /// The run that this key has started, and whether it was for the same request.
   func run(in store: any RunStore) async throws(JournalError) -> (id: String, isSame: Bool)? {
-    for id in candidates {
-      guard let stored = try await store.description(of: id)?.startKey, stored.hasPrefix(key) else {
-        continue
-      }
-      return (id, stored == description)
-    }
-    return nil
+    guard case .started(let id, let stored) = try await lookUp(in: store) else { return nil }
+    return (id, stored == description)
   }
 
   func newRunID(in store: any RunStore) async throws(JournalError) -> String {
-    var free: String?
-    for id in candidates {
-      let taken = try await store.description(of: id)
-      if taken?.startKey?.hasPrefix(key) == true {
-        throw .other("this key has already started run \(id)")
-      }
-      if taken == nil, free == nil { free = id }
+    switch try await lookUp(in: store) {
+    case .started(let id, _): throw .other("this key has already started run \(id)")
+    case .free(let id): return id
     }
-    guard let free else { throw .other("no free run id") }
-    return free
   }
 
-  /// Ever longer ids, in case other runs have the short ones. The digit keeps them from spelling a word.
-  private var candidates: [String] {
+  private enum Use {
+    case started(String, key: String)
+    case free(String)
+  }
+
+  /// An id never becomes free again, so the search can end at the first free one.
+  private func lookUp(in store: any RunStore) async throws(JournalError) -> Use {
+    var (number, free): (Int, String?) = (0, nil)
+    while true {
+      let id = candidate(number)
+      let taken = try await store.description(of: id)
+      if let stored = taken?.startKey, stored.hasPrefix(key) { return .started(id, key: stored) }
+      if free == nil, taken == nil, number >= Self.firstUsed,
+        try await store.archiveDirectory(of: id) == nil
+      {
+        free = id
+      }
+      number += 1
+      // Earlier releases kept no list of archived ids, so there may be gaps among theirs.
+      if let free, number >= Self.lengths.count { return .free(free) }
+    }
+  }
+
+  private static let lengths: [Int] = [3, 4, 6, 11]
+  /// Only runs of earlier releases have the shorter ids. They are so few that states which share hosts would share them too.
+  private static let firstUsed: Int = 2
+
+  /// Ever longer ids, in case other runs have had the short ones. The digit keeps them from spelling a word.
+  private func candidate(_ number: Int) -> String {
     let digit = String((UInt16(key.suffix(4), radix: 16) ?? 0) % 10)
-    return [3, 4, 6, 11].map { digit + key.prefix($0) }
+    let last = Self.lengths.count - 1
+    return digit + key.prefix(Self.lengths[min(number, last)])
+      + (number > last ? String(number - last) : "")
   }
 }
 

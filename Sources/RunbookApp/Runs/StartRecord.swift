@@ -64,7 +64,7 @@ package struct StartRecord {
   {
     var source = source
     source.description.id =
-      if let key { try await key.newRunID(in: store) } else { try await store.newRunID() }
+      if let key { try await key.newRunID(in: store) } else { try await store.unusedRunID() }
     source.description.startKey = key?.description
     let reason = String(CredentialMask()(record.reason).unicodeScalars.prefix(Self.longestReason))
     source.description.notStarted = NotStarted(record.kind, reason: reason, through: record.through)

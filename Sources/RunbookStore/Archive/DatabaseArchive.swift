@@ -48,6 +48,7 @@ private struct DatabaseArchive: RunArchive {
     try await target.thread.run { [backend = target.backend] () throws(JournalError) in
       try (backend as? SQLiteBackend).map(SQLiteSpace.init)?.emptyLog()
     }
+    try await ArchivedRuns.addAll(of: target, in: directory, to: source)
   }
 
   private func own(
@@ -91,6 +92,7 @@ private struct DatabaseArchive: RunArchive {
       // Debian's SQLite would write zeros for every deleted page to the log, on a disk that may be full.
       if isSQLite { try db.run("PRAGMA secure_delete = FAST") }
       try RunRemoval.remove(number, db)
+      try ArchivedRuns.add(id, to: directory, db)
       return nil
     }
   }

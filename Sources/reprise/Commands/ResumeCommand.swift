@@ -267,7 +267,7 @@ struct ResumeCommand: Command {
   /// active within 24 hours: an old run must not be resumed by accident. Otherwise lists the
   /// resumable runs and returns nil.
   @MainActor private func chosenRun(_ store: any RunStore) async throws -> RunSummary? {
-    let last = try await store.find(run)
+    let last = try await store.findToChange(run)
     if run != nil { return last }
     // In a shared state, never default to somebody else's run.
     let isRecent =

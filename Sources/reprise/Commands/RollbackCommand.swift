@@ -52,7 +52,7 @@ struct RollbackCommand: Command {
     )
     var overrides = try overriding.safeguards(of: "rollback")
     let store = try await common.location.openStore()
-    let summary = try await store.find(run)
+    let summary = try await store.findToChange(run)
     guard run != nil else {
       // A rollback never defaults to the last run: the operator must name it.
       throw CommandError.usage(

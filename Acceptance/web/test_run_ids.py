@@ -1,0 +1,61 @@
+"""A state gives out an id once, also across `archive`."""
+
+import json
+
+import pytest
+from configured import ConfiguredTest
+from served import REPRISE
+
+
+class RunIDs(ConfiguredTest):
+    def setUp(self):
+        super().setUp()
+        self.target = self.place.directory / "app.conf"
+        self.target.write_text("first")
+        self.file.write_text(f"state = {self.database}\n" if self.database else "")
+        self.place.write(
+            "work", f'input v: string step put {{ write "{self.target}" {{ content "$v" }} }}'
+        )
+        self.serve()
+
+    def release(self, key, version, status=201):
+        body = {"runbook": "work", "inputs": {"v": version}}
+        run = self.ada.api("/runs", body, status, {"Idempotency-Key": key})
+        return self.ada.wait(run, "succeeded")["run"]
+
+    def serve(self):
+        super().serve()
+        if self.database:
+            self.place.spawn(REPRISE, "standby", f"--state={self.database}")
+
+    def archive(self):
+        lines = self.place.reprise("archive", "--older-than=0", "--to=old", "--json").splitlines()
+        return [row["run"] for row in map(json.loads, lines) if row["moved"]]
+
+    def test_a_key_that_returns_gets_a_new_id_and_its_own_backup(self):
+        ids = []
+        for number in range(4):
+            ids.append(self.release("again", f"a{number}"))
+            self.assertEqual(self.release("again", f"a{number}", status=200), ids[-1])
+            self.release(f"other-{number}", f"b{number}")
+            self.assertIn(ids[-1], self.archive())
+        last = self.release("again", "last")
+        self.assertNotIn(last, ids)
+        self.assertEqual(len(set(ids)), 4)
+        # The archived id is the beginning of the new one.
+        self.place.reprise("rollback", ids[0], status=64)
+        self.place.reprise("rollback", last)
+        self.assertEqual(self.target.read_text().strip(), "b3")
+
+    def test_the_runs_that_an_earlier_release_has_archived_are_learnt(self):
+        first = self.release("returns", "a")
+        self.release("another", "b")
+        self.assertIn(first, self.archive())
+        self.sql("DELETE FROM setting WHERE name LIKE 'archived run %'")
+        self.assertEqual(self.archive(), [])
+        self.assertNotEqual(self.release("returns", "c"), first)
+
+
+@pytest.mark.usefixtures("postgres")
+class SharedRunIDs(RunIDs):
+    pass
