@@ -16,8 +16,10 @@ package struct CommandRunbook {
   /// - Parameter words: the command's host pattern, split at its commas.
   package init(
     _ command: AdHocCommand, on words: [String], in directory: RunbookDirectory,
-    inventory path: String?
+    inventory given: String?, environment: Environment? = nil
   ) throws(CommandError) {
+    try environment?.refuse(inventory: given)
+    let path = given ?? environment?.inventory
     let sample = try directory.load(generated: Self.text(command, hosts: ["none"]), as: "exec")
     let (inventory, problems) = try RunbookDirectory.inventory(
       of: sample.plan, sources: sample.sources, override: path, runsAnsible: true)
@@ -28,16 +30,20 @@ package struct CommandRunbook {
         help: "pass --inventory FILE, or declare one in runbooks/site.runbook")
     }
     let hosts = try HostLimit.hosts(
-      words, in: HostCatalog(inventory), site: SiteHosts(directory, inventory, inputs: [:]),
+      words, in: HostCatalog(inventory),
+      site: SiteHosts(directory, inventory, inputs: environment?.inputs ?? [:]),
       isLimit: false)
-    loaded = try directory.load(generated: Self.text(command, hosts: hosts), as: "exec")
+    var loaded = try directory.load(generated: Self.text(command, hosts: hosts), as: "exec")
+    loaded.plan = environment?.applied(to: loaded.plan) ?? loaded.plan
+    let shared = environment?.inputs(of: loaded.plan) ?? [:]
     let (bound, found) = Binder.bind(
       loaded.plan, inventory: inventory,
-      inputs: ["exec_command": command.code], sources: loaded.sources)
+      inputs: shared.merging(["exec_command": command.code]) { $1 }, sources: loaded.sources)
     guard var bound else { throw .mistakes(found) }
     bound.groups[Self.group] = hosts
     bound.command = command
-    (binding, warnings) = (bound, problems + found)
+    bound.environmentInputs = shared.keys.sorted().unlessEmpty
+    (self.loaded, binding, warnings) = (loaded, bound, problems + found)
   }
 
   /// Without batches, a host that fails or is down holds up no other.

@@ -1,5 +1,6 @@
 import RunbookCore
 import RunbookEngine
+import RunbookSystem
 
 /// What keeps a stopped run from going on, unless it is overridden by name. The command line, the page, the API and a
 /// standby all ask here.
@@ -12,7 +13,9 @@ package enum Obstacle: Sendable {
     _ state: RunState, after before: RunState? = nil, overriding overrides: Set<Safeguard> = [],
     in store: any RunStore
   ) async throws(JournalError) -> Obstacle? {
-    if let blackout = state.blackout(overriding: overrides) { return .closed(blackout) }
+    if let blackout = await blocking({ state.blackout(overriding: overrides) }) {
+      return .closed(blackout)
+    }
     guard !overrides.contains(.laterRuns), !state.isBeingCancelled,
       !expectsOtherRuns(before ?? state)
     else { return nil }

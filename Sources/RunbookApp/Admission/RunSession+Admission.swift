@@ -40,3 +40,20 @@ extension RunSession {
       && (isRecent || !before.inFlight.isEmpty || !before.questions.isEmpty)
   }
 }
+
+extension RunOpening {
+  /// If it takes the run's locks, takes them in the other environments that the run obeys, too.
+  @MainActor mutating func lockFurther(_ admission: Admission? = nil, in store: any RunStore)
+    async throws(JournalError)
+  {
+    for (index, fact) in facts.enumerated() {
+      guard case .locksTaken(let own) = fact.event else { continue }
+      let admission =
+        admission ?? Admission(of: state, try? Configuration.of(state))
+      let all = try await (own + admission.furtherLocks(of: state, in: store)).withoutRepeats
+      guard all.count > Set(own).count else { return }
+      facts[index] = Fact(time: fact.time, event: .locksTaken(all))
+      state.apply(facts[index])
+    }
+  }
+}

@@ -23,20 +23,9 @@ extension Environment {
         ? "add a section [environment NAME]" : "it has " + Words.list(known, most: 12))
   }
 
-  /// That of a run, as it is defined now: by the file that the run started with or, where that is missing, by this process's.
+  /// That of a run, as it is defined now.
   static func of(_ state: RunState) throws(CommandError) -> Environment? {
-    guard let name = state.description?.environment else { return nil }
-    let path = state.description?.configuration ?? ""
-    let own = ServiceConfiguration.current.flatMap {
-      $0.content.path == path || !TextFile.exists(path) ? $0.reloaded : nil
-    }
-    let configuration =
-      if let own { own.content } else { try ServiceConfiguration(path, source: .variable).content }
-    guard let recorded = configuration.environment(named: name) else {
-      throw .usage(
-        "\(configuration.path) no longer has the environment \(name)", help: "restore it")
-    }
-    return recorded
+    state.identity.environment == nil ? nil : try Configuration.of(state)?.environment(of: state)
   }
 
   /// The plan with this environment's secrets and receivers.
@@ -78,19 +67,22 @@ extension Environment {
   }
 }
 
-extension RunState {
-  /// What keeps the run from going forward now. Nothing holds up a cancel, or the rollback of the whole run.
-  package func blackout(overriding further: Set<Safeguard> = []) -> Blackout? {
-    guard let name = description?.environment, !isEnding else { return nil }
-    let overrides = calendarOverrides.union(further)
-    do {
-      return try Environment.of(self)?.blackout(at: SystemClock.wall, overriding: overrides)
-    } catch {
-      return Safeguard.calendar.filter { !overrides.contains($0) }.unlessEmpty.map {
-        Blackout(
-          safeguards: $0,
-          reason: "the windows of \(name) are unknown: " + error.sentence(withHelp: false))
-      }
+extension Configuration {
+  /// That of a run, as it is now: the file that the run started with or, where that is missing, this process's.
+  static func of(_ state: RunState) throws(CommandError) -> Configuration? {
+    let path = state.description?.configuration ?? ""
+    let own = ServiceConfiguration.current.flatMap {
+      $0.content.path == path || !TextFile.exists(path) ? $0.reloaded : nil
     }
+    if own != nil || path.isEmpty && state.identity.environment == nil { return own?.content }
+    return try ServiceConfiguration(path, source: .variable).content
+  }
+
+  func environment(of state: RunState) throws(CommandError) -> Environment? {
+    guard let name = state.identity.environment else { return nil }
+    guard let recorded = environment(named: name) else {
+      throw .usage("\(path) no longer has the environment \(name)", help: "restore it")
+    }
+    return recorded
   }
 }

@@ -43,7 +43,7 @@ package struct LaterRun: Sendable {
     meeting own: Changes, of old: RunState, since: Timestamp, in store: any RunStore,
     where counts: (RunSummary) -> Bool
   ) async throws(JournalError) -> [LaterRun] {
-    let locks = Set(old.lockNamesOfPlan)
+    let locks = Set(old.lockNamesOfPlan + old.lockNames)
     guard !locks.isEmpty || !own.files.isEmpty else { return [] }
     let ownHostLocks = hostLocks(of: old)
     var found: [LaterRun] = []
@@ -67,7 +67,8 @@ package struct LaterRun: Sendable {
       let shared =
         changes.first == nil
         ? []
-        : state.lockNamesOfPlan.filter(locks.contains).unlessEmpty
+        : (state.lockNamesOfPlan + state.lockNames).withoutRepeats.filter(locks.contains)
+          .unlessEmpty
           ?? Set(hostLocks(of: state).intersection(ownHostLocks).map { $0[0] }).sorted()
       if !shared.isEmpty || !files.isEmpty {
         found.append(

@@ -76,6 +76,7 @@ extension Safeguard {
     switch command {
     case "run": [.skippedGuard, .shortList] + calendar
     case "accept", "rerun", "skip-rollback", "rewind": [.laterRuns] + calendar
+    case "exec": calendar
     case "resume": allCases
     case "rollback": [.reinstalledHost, .rollbackLock, .lostCopy, .laterRuns]
     default: []

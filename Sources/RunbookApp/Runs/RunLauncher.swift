@@ -20,6 +20,7 @@ import RunbookSystem
     let maySkipApprovals: Bool
     let person: String
     let environment: Environment?
+    let start: RequestedStart
     let overrides: Set<Safeguard>
     let secrets: HandedSecrets
   }
@@ -151,7 +152,9 @@ import RunbookSystem
     return Request(
       words: words { $0 }, record: record, misuse: isLimitToBlame ? .failed : .invalid,
       maySkipApprovals: guest.rights.has(.force, for: identity), person: guest.name,
-      environment: try identity.environment.map(Environment.named), overrides: Set(overrides),
+      environment: try identity.environment.map(Environment.named),
+      start: RequestedStart(identity: identity, inputs: passed, limit: limit, steps: steps),
+      overrides: Set(overrides),
       secrets: try HandedSecrets(secrets, for: inputs.plan))
   }
 
@@ -213,9 +216,10 @@ import RunbookSystem
         kind: .keyReused, reason: "This key has started run \(run.id), with a different request.")
     }
     if let run = try await started() { return (run, false) }
-    if let blackout = request.environment?.blackout(
-      at: SystemClock.wall, overriding: request.overrides)
-    {
+    let blackout = await blocking { [directory = runbooks.path, inventory] in
+      request.start.blackout(in: directory, inventory: inventory, overriding: request.overrides)
+    }
+    if let blackout {
       throw RunControl.Refusal.blackout(blackout)
     }
     // With a shared database, leave the run to a standby. A typed secret could reach that only by being stored.

@@ -39,7 +39,7 @@ package struct RunSession {
     inventory: String? = nil, limit: [String] = [], connection: [String] = [],
     place: String? = nil, isQueued: Bool = false, listedName: String? = nil, key: StartKey? = nil,
     overrides: Set<Safeguard> = [], previewed: [String: String] = [:], environment: Environment? = nil,
-    provenance: Provenance? = nil, options: DriveOptions
+    admission: Admission? = nil, provenance: Provenance? = nil, options: DriveOptions
   ) async throws(JournalError) -> RunSession {
     let id = if let key { try await key.newRunID(in: store) } else { try await store.unusedRunID() }
     var description = RunDescription(
@@ -50,13 +50,14 @@ package struct RunSession {
       startsInDirectory: BuiltInRunbooks.file(plan.origin.file) == nil, limit: limit,
       place: place, listedName: listedName == plan.name ? nil : listedName,
       startKey: key?.description)
-    (description.environment, description.configuration) = (environment?.name, environment?.file)
+    (description.environment, description.configuration) = (environment?.name, environment?.file ?? admission?.file)
     description.provenance = provenance
-    let journal = try await store.createRun(
-      RunSource(description: description, plan: plan, sources: sources, binding: binding))
-    let opening = RunOpening(
+    var opening = RunOpening(
       beginning: description, plan: plan, binding: binding, isQueued: isQueued,
       overrides: overrides, previewed: previewed, by: opener(1, after: nil))
+    try await opening.lockFurther(admission, in: store)
+    let journal = try await store.createRun(
+      RunSource(description: description, plan: plan, sources: sources, binding: binding))
     return RunSession(
       store: store, journal: journal, before: RunState(plan: plan, binding: binding), eventCount: 0,
       opening: opening, options: options)
@@ -186,19 +187,26 @@ package struct RunSession {
       await journal.release()
       throw .copied(run: run, to: place)
     }
+    var opening: RunOpening
     do throws(Problem) {
-      let opening = try open(state, opener(stored.epoch, after: state.lastEventAt, by: name))
-      return .success(
-        RunSession(
-          store: store, journal: journal, before: state, eventCount: stored.facts.count,
-          opening: opening, options: options,
-          isRollbackRequested: opening.state.rollbacks[Instance("")] != nil
-            && isRollbackRequested(stored.facts + opening.facts)
-        ))
+      opening = try open(state, opener(stored.epoch, after: state.lastEventAt, by: name))
     } catch {
       await journal.release()
       return .failure(error)
     }
+    do throws(JournalError) {
+      try await opening.lockFurther(in: store)
+    } catch {
+      await journal.release()
+      throw error
+    }
+    return .success(
+      RunSession(
+        store: store, journal: journal, before: state, eventCount: stored.facts.count,
+        opening: opening, options: options,
+        isRollbackRequested: opening.state.rollbacks[Instance("")] != nil
+          && isRollbackRequested(stored.facts + opening.facts)
+      ))
   }
 
   /// Whether the run's rollback was requested by an operator, and not triggered by a failure.

@@ -31,6 +31,7 @@ package struct Commands: Hashable, Sendable {
     var command = state.binding.command
     if let hosts, !hosts.isEmpty { command?.hosts = hosts.joined(separator: ",") }
     words = command?.arguments ?? words + (state.binding.selection?.arguments ?? [])
+    if command != nil, let environment = state.identity.environment { words += ["--environment", environment] }
     for input in state.plan.inputs where command == nil {
       guard let value = state.binding.inputs[input.name], state.binding.isOwn(input) else {
         continue

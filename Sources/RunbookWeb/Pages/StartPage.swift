@@ -50,16 +50,20 @@ enum StartPage {
   ///   - given: the submitted values, by field name.
   ///   - preview: for these values; nil if there is none yet.
   ///   - refusal: why the reader's last click has started nothing.
+  ///   - needs: what would have to be overridden for that.
   static func form(
     _ identity: RunIdentity, _ inputs: GuestInputs, given: [String: String], preview: RunLauncher.Preview?, refusal: String?,
-    mayOverride: Bool, language: ReportWords.Language
+    needs: [Safeguard], mayOverride: Bool, language: ReportWords.Language
   ) -> Markup {
     let (plan, words) = (inputs.plan, ReportWords(language))
     let blackout = blackout(of: identity)
     let note: Markup? = refusal.map { .alert(RefusalPage.title(language), $0) }
       ?? blackout.map { .alert(words("Not open for runs", "Fermé aux exécutions"), $0.refusal) }
     let ofLimit: [Safeguard] = given["limit"]?.isEmpty == false ? [.skippedGuard, .shortList] : StepFields.read(given).isEmpty ? [] : [.skippedGuard]
-    let offered = mayOverride ? ofLimit + (blackout?.safeguards ?? []) : []
+    let ofCalendar = Safeguard.calendar.filter {
+      needs.contains($0) || blackout?.safeguards.contains($0) == true || given[$0.field] == "yes"
+    }
+    let offered = mayOverride ? ofLimit + ofCalendar : []
     let secrets = SecretFields(ids: plan.promptedSecrets, isRequired: preview?.digest != nil, words: words)
     let override = offered.map { safeguard -> Markup in
       """

@@ -56,11 +56,11 @@ import RunbookSystem
   /// - Parameter refusal: why the form's values have started nothing.
   private func form(
     _ visit: Visit, given: [String: String], preview: RunLauncher.Preview? = nil,
-    refusal: String? = nil
+    refusal: String? = nil, needs: [Safeguard] = []
   ) throws -> Response {
     let inputs = try launcher.inputs(of: identity(visit), for: visit.guest)
     let body = StartPage.form(
-      identity(visit), inputs, given: given, preview: preview, refusal: refusal,
+      identity(visit), inputs, given: given, preview: preview, refusal: refusal, needs: needs,
       mayOverride: visit.guest.rights.has(.force, for: identity(visit)), language: visit.language)
     var response = visit.page(visit.personalized(body), title: inputs.plan.title ?? name(visit))
     if refusal != nil { response.status = .conflict }
@@ -84,7 +84,8 @@ import RunbookSystem
     } catch let refusal as RunLauncher.Refusal where refusal.kind != .busy {
       return try form(visit, given: visit.form, refusal: refusal.reason)
     } catch RunControl.Refusal.blackout(let blackout) {
-      return try form(visit, given: visit.form, refusal: blackout.refusal)
+      return try form(
+        visit, given: visit.form, refusal: blackout.refusal, needs: blackout.safeguards)
     }
   }
 

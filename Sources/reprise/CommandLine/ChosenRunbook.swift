@@ -19,10 +19,7 @@ struct ChosenRunbook: ParsableArguments {
   /// For `reprise serve`: the guest may not override safeguards.
   @Flag(help: .private) var keepApprovals: Bool = false
 
-  /// An environment's hosts are reached as the service reaches them.
-  var hosts: HostOptions {
-    environment.name == nil ? givenHosts : givenHosts.completed(by: ServiceConfiguration.current?.connection ?? [])
-  }
+  var hosts: HostOptions { environment.completing(givenHosts) }
 
   /// - Parameter isRecorded: the caller needs the provenance even without an environment.
   func compile(isRecorded: Bool) throws(CommandError) -> (placed: EnvironmentOption.Placed, provenance: Provenance?) {

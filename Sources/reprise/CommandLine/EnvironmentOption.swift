@@ -11,6 +11,11 @@ struct EnvironmentOption: ParsableArguments {
     var inputs: [String: String]
     let identity: RunIdentity
     let environment: Environment?
+
+    func admission(_ binding: Binding, runsAnsible: Bool = true) -> Admission {
+      Admission(
+        of: loaded.plan, binding, as: identity, inventory: inventory, runsAnsible: runsAnsible)
+    }
   }
 
   @Option(
@@ -19,6 +24,11 @@ struct EnvironmentOption: ParsableArguments {
       "Use the hosts, inputs and secrets of this environment of the configuration.",
       valueName: "environment"))
   var name: String?
+
+  /// An environment's hosts are reached as the service reaches them.
+  func completing(_ hosts: HostOptions) -> HostOptions {
+    name == nil ? hosts : hosts.completed(by: ServiceConfiguration.current?.connection ?? [])
+  }
 
   func load(_ runbook: String, in directory: String, _ given: InputOptions) throws(CommandError)
     -> Placed

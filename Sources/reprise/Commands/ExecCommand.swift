@@ -13,6 +13,7 @@ struct ExecCommand: Command {
     discussion: """
       reprise exec web uptime
       reprise exec 'web:!web-2' 'df -h / | tail -1'
+      reprise exec db --environment prod-eu uptime
       reprise exec web --by 2 --as root -- systemctl restart nginx
       reprise exec all --inventory hosts.ini -- grep -c 'Failed password' /var/log/auth.log
 
@@ -39,6 +40,8 @@ struct ExecCommand: Command {
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json: Bool = false
   @Option(help: ArgumentHelp("Override the site's inventory.", valueName: "file")) var inventory:
     String?
+  @OptionGroup var environment: EnvironmentOption
+  @OptionGroup var override: OverrideOption
   @OptionGroup var hosts: HostOptions
   @OptionGroup var place: RunbookOptions
   @OptionGroup var driving: DrivingOptions
@@ -76,18 +79,29 @@ struct ExecCommand: Command {
     let directory = RunbookDirectory(
       path: place.directory == BuiltInRunbooks.directory
         ? (TextFile.exists("runbooks") ? "runbooks" : ".") : place.directory)
+    let (overrides, hosts) = (
+      try override.safeguards(of: "exec"), self.environment.completing(self.hosts)
+    )
+    let environment = try self.environment.name.map(Environment.named)
     let runbook = try CommandRunbook(
-      asked, on: words, in: directory, inventory: inventory)
+      asked, on: words, in: directory, inventory: self.inventory, environment: environment)
     if !runbook.warnings.isEmpty {
       Output.error.write(
         DiagnosticRenderer.render(runbook.warnings, color: common.errorStyle.isColored) + "\n")
     }
+    let inventory = self.inventory ?? environment?.inventory
+    let admission = Admission(
+      of: runbook.loaded.plan, runbook.binding,
+      as: RunIdentity(AdHocCommand.listedName, in: environment?.name),
+      inventory: inventory)
+    try admission.admit(overriding: overrides)
     let manner = WatchedRun.Manner(
       common: common, hosts: hosts, driving: driving, confirmsAll: false, isJSON: json)
     let session = try await RunSession.begin(
       common.location.openStore(forNewRun: true), plan: runbook.loaded.plan,
       sources: runbook.loaded.texts, binding: HostPlaces.resolve(runbook.binding, hosts.access),
       inventory: inventory, connection: hosts.kept, listedName: AdHocCommand.listedName,
+      overrides: overrides, environment: environment, admission: admission,
       options: manner.driveOptions)
     return try await WatchedRun(session: session, expected: [:]).drive(manner)
   }

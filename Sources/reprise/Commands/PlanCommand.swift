@@ -40,9 +40,10 @@ struct PlanCommand: Command {
     let placed = try chosen.compile(isRecorded: false).placed
     let (loaded, bound) = (placed.loaded, try chosen.bind(placed, common.errorStyle, onlyAllowed: onlyAllowed))
     let binding = try await HostPlaces.resolve(bound, chosen.hosts.access)
-    if !asTable, let blackout = placed.environment?.blackout(at: SystemClock.wall) {
-      Output.error.write("warning: \(Printable.text(blackout.reason))\n")
-    }
+    let admission = placed.admission(bound, runsAnsible: !onlyAllowed)
+    // The page says by itself that the chosen environment is closed.
+    let blackout = asTable && placed.environment != nil ? nil : admission.blackout()
+    admission.warn(further: [blackout?.reason].compactMap(\.self))
     if withDigest { Output.standard.write("\(try await PreviewDigest(of: loaded.plan, binding))\n") }
     let clock = SystemClock()
     let transport = SessionTransport(chosen.hosts.access, hiding: loaded.plan.secretVariables)

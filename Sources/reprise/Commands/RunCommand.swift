@@ -66,9 +66,8 @@ struct RunCommand: Command {
     let (placed, provenance) = try chosen.compile(isRecorded: true)
     let (loaded, binding) = (placed.loaded, try chosen.bind(placed, common.errorStyle))
     let overrides = try chosen.overrides(for: loaded.plan, binding)
-    if let blackout = placed.environment?.blackout(at: SystemClock.wall, overriding: overrides) {
-      throw CommandError.blackout(blackout)
-    }
+    let admission = placed.admission(binding)
+    try admission.admit(overriding: overrides)
     let resolved = queue && previewed == nil ? binding : try await HostPlaces.resolve(binding, chosen.hosts.access)
     let uploads = previewed == nil ? [:] : await PreviewDigest.uploads(of: loaded.plan, binding)
     if let previewed, try previewed != PreviewDigest(of: loaded.plan, resolved, uploads: uploads) {
@@ -119,7 +118,7 @@ struct RunCommand: Command {
       place: place, isQueued: queue,
       listedName: placed.identity.name,
       key: startKey, overrides: overrides, previewed: uploads, environment: placed.environment,
-      provenance: provenance, options: manner.driveOptions)
+      admission: admission, provenance: provenance, options: manner.driveOptions)
     if queue { return try await leave(session) }
     let run = WatchedRun(
       session: session, expected: earlier.lengths,

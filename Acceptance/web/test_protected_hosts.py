@@ -1,0 +1,133 @@
+"""An environment's rules protect its hosts, whatever a run calls itself."""
+
+import pytest
+from configured import FROZEN, ConfiguredTest, daily
+from peers import Host
+from served import REPRISE, eventually
+
+LOGIN = ("--identity=key", "--known-hosts=known")
+HOSTS = 'inventory "../prod.csv" hosts db where name != "" input base = "test"\n'
+ACT = "step act on db { run `echo $host $base >> ~/runbooks/acted` rollback `rm ~/runbooks/acted` }"
+ASK = 'step go { confirm "Go?" }\n' + ACT
+
+
+class HostsTest(ConfiguredTest):
+    def setUp(self):
+        super().setUp()
+        for name in ("prod", "staging"):
+            host = Host(self.place, f"{name}-1")
+            rows = f"name,address,port\n{host.name},127.0.0.1,{host.port}\n"
+            (self.place.directory / f"{name}.csv").write_text(rows)
+        self.place.write("work", HOSTS + ACT)
+        self.rules()
+
+    def rules(self, prod="", staging="inventory = staging.csv", rest=""):
+        login = "[serve]\nidentity = key\nknown-hosts = known\n"
+        self.configure(f"inventory = prod.csv\ninput = base=live\n{prod}", staging, login + rest)
+
+    def plain(self, *words, status=0):
+        return self.place.reprise("run", "work", *LOGIN, *words, status=status, warnings=True)
+
+
+class ProtectedHosts(HostsTest):
+    def test_a_forgotten_environment_passes_no_freeze(self):
+        place = self.place
+        self.rules(FROZEN)
+        self.assertIn("prod-1 is a host of prod", self.plain(status=76))
+        alias = (place.directory / "prod.csv").read_text().replace("prod-1", "alias")
+        (place.directory / "other.csv").write_text(alias)
+        self.plain("--inventory=other.csv", status=76)
+        self.assertIn("frozen", place.reprise("plan", "work", *LOGIN, warnings=True))
+        self.assertEqual(self.acted(), [])
+        self.plain("--inventory=staging.csv")
+        self.assertIn("add --environment prod", self.plain("--override=freeze"))
+        place.reprise("rollback", "work@")
+        place.write("work", HOSTS + "step look on db { check `test $base` }")
+        self.assertNotIn("warning", self.plain())
+
+    def test_an_inventory_that_only_ansible_reads(self):
+        self.configure(f"inventory = runbooks/hosts.ini\n{FROZEN}", "inventory = staging.csv")
+        self.assertIn("prod-1 is a host of prod", self.plain(status=76))
+
+    def test_exec(self):
+        self.rules(FROZEN)
+        command = ("all", "echo $host $reprise_environment >> ~/runbooks/acted")
+        self.place.reprise("exec", "--inventory=prod.csv", *LOGIN, *command, status=76)
+        self.place.reprise("exec", "--environment=prod", *command, status=76)
+        self.place.reprise("exec", "--environment=prod", "--inventory=x", *command, status=64)
+        self.place.reprise("exec", "--environment=staging", *command)
+        self.place.reprise("exec", "--environment=prod", "--override=freeze", *command)
+        self.assertEqual(self.acted(), ["staging-1 staging", "prod-1 prod"])
+        self.place.reprise("exec", "--environment=staging", "all", "false", status=1)
+        run = self.place.runs()[0]["run"]
+        self.place.reprise("close", run)
+        self.assertIn("--environment staging", self.place.reprise("resume", run, status=64))
+
+    def test_a_slip_in_the_configuration_opens_nothing(self):
+        self.rules(FROZEN, staging="")
+        self.run_in("staging", "work", status=76)
+        self.rules(FROZEN, staging="inventory = prod.csv")
+        self.run_in("staging", "work")
+        self.configure(f"inventory = mistyped.csv\n{FROZEN}", "inventory = staging.csv")
+        self.assertIn("can't be read", self.plain(status=76))
+        self.configure(FROZEN, "inventory = staging.csv")
+        self.plain(status=76)
+        self.plain("--inventory=prod.csv", status=76)
+        self.plain("--inventory=staging.csv")
+        self.assertEqual(self.acted(), ["prod-1 test", "staging-1 test"])
+
+    def test_locks_hold_in_both_directions(self):
+        self.place.write("work", HOSTS + 'lock "db"\n' + ASK)
+        self.run_in("prod", "work", status=75)
+        self.assertIn('"db@prod" is held', self.plain(status=76))
+        self.place.reprise("cancel", "work@prod")
+        self.plain(status=75)
+        self.place.reprise("resume", "work@", status=75)
+        self.run_in("prod", "work", status=76)
+        self.run_in("staging", "work", status=75)
+
+    def test_a_lock_outlasts_the_name_of_its_environment(self):
+        self.place.write("work", HOSTS + 'lock "db"\n' + ASK)
+        self.run_in("prod", "work", status=75)
+        self.file.write_text(self.file.read_text().replace("environment prod", "environment live"))
+        self.assertIn('"db@prod" is held', self.run_in("live", "work", "--yes", status=76))
+        self.run_in("staging", "work", "--yes")
+        self.place.reprise("cancel", "work@prod")
+        self.run_in("live", "work", "--yes")
+
+    def test_the_api_the_page_and_a_schedule_are_refused(self):
+        nightly = daily("nightly", "work").replace("environment = prod", "time-zone = UTC")
+        self.rules(
+            f"offer = incident\n{FROZEN}", "inventory = staging.csv\noffer = incident", nightly
+        )
+        self.serve("--offer=work")
+        self.assertEqual(self.ada.api("/runs", {"runbook": "work"}, 409)["error"], "blackout")
+        page = self.ada.submit("/start/work", do="run")
+        self.assertRegex(page.text, r'type="checkbox" name="[^"]*freeze"')
+        self.after_downtime(hours=1)
+        self.serve("--offer=work")
+        self.assertIn("frozen", str(eventually(self.not_started)))
+        self.assertEqual(self.acted(), [])
+
+
+class StoredRuns(HostsTest):
+    def test_a_later_owner_finds_the_rules(self):
+        place = self.place
+        place.write("work", HOSTS + ASK)
+        self.plain(status=75)
+        self.plain("--queue")
+        queued, stopped = (run["run"] for run in place.runs())
+        self.rules(FROZEN)
+        del place.environment["REPRISE_CONFIG"]
+        if self.database:
+            place.environment["REPRISE_STATE"] = self.database
+        place.reprise("resume", stopped, "--yes", status=76)
+        place.spawn(REPRISE, "standby")
+        eventually(lambda: "frozen" in place.reprise("show", queued, status=None))
+        self.assertEqual(self.acted(), [])
+        place.reprise("resume", stopped, "--yes", "--override=freeze")
+
+
+@pytest.mark.usefixtures("postgres")
+class SharedStoredRuns(StoredRuns):
+    pass

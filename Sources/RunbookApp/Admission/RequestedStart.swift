@@ -1,0 +1,44 @@
+import RunbookCore
+import RunbookSystem
+
+/// A start that a guest has asked for. The server checks its admission ahead of `reprise run`, which can refuse only with a text.
+struct RequestedStart: Sendable {
+  let identity: RunIdentity
+  let inputs: [String: String]
+  let limit: String?
+  let steps: StepSelection
+
+  /// It may wait for an inventory program.
+  ///
+  /// - Parameter inventory: that of `serve --inventory`.
+  func blackout(
+    in directory: String, inventory: String?, overriding overrides: Set<Safeguard>
+  ) -> Blackout? {
+    guard let configuration = ServiceConfiguration.current?.content,
+      configuration.environments.contains(where: {
+        $0.blackout(at: SystemClock.wall, overriding: overrides) != nil
+      })
+    else { return nil }
+    let own = configuration.environment(named: identity.environment)
+    // With an inventory of its own, an environment obeys no other. A mistake is for the command to report.
+    guard own?.inventory == nil,
+      let admission = try? admission(in: directory, inventory: own == nil ? inventory : nil, own)
+    else {
+      return own?.blackout(at: SystemClock.wall, overriding: overrides)
+    }
+    return admission.blackout(overriding: overrides)
+  }
+
+  private func admission(in directory: String, inventory: String?, _ own: Environment?)
+    throws(CommandError) -> Admission
+  {
+    let loaded = try RunbookDirectory.load(identity.name, in: directory)
+    let binding = try RunbookDirectory.bind(
+      loaded, inventory: inventory,
+      inputs: inputs.merging(own?.inputs(of: loaded.plan) ?? [:]) { given, _ in given },
+      limit: (limit ?? "").split(separator: ",").map(String.init)
+    ).binding.narrowed(to: steps, loaded.plan)
+    return Admission(
+      of: loaded.plan, binding, as: identity, inventory: inventory)
+  }
+}

@@ -1,0 +1,18 @@
+import RunbookApp
+import RunbookCore
+import RunbookReport
+import RunbookSystem
+
+extension Admission {
+  /// Every new run passes here: the page, the API and schedules start `reprise run`.
+  ///
+  /// - Throws: while an environment is closed.
+  func admit(overriding overrides: Set<Safeguard>, further: [String] = []) throws(CommandError) {
+    if let blackout = blackout(overriding: overrides) { throw .blackout(blackout) }
+    warn(further: further)
+  }
+
+  func warn(further: [String]) {
+    for text in warnings + further { Output.error.write("warning: \(Printable.text(text))\n") }
+  }
+}
