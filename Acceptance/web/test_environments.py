@@ -121,6 +121,19 @@ class Environments(ConfiguredTest):
         self.assertIn("work@staging", self.place.reprise("rollback", "work@prod", status=75))
         self.assertEqual(len(self.acted()), 2)
 
+    def test_a_value_that_no_runbook_takes_is_named(self):
+        place = self.place
+        self.configure("input = base=live")
+
+        def said(command):
+            return place.reprise(command, "work", "--environment=prod", warnings=True)
+
+        place.write("work", 'input renamed = "test" step s { check `test $renamed` }')
+        for command in ("plan", "run"):
+            self.assertIn("input `base`", said(command))
+        place.write("other", "input base: string step s { check `test $base` }")
+        self.assertNotIn("input `base`", said("run"))
+
     def git(self, *words):
         git = ["git", "-c", "user.name=t", "-c", "user.email=t@example.org", *words]
         return subprocess.check_output(git, cwd=self.place.runbooks, text=True).strip()

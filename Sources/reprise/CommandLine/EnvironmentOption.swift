@@ -12,6 +12,10 @@ struct EnvironmentOption: ParsableArguments {
     let identity: RunIdentity
     let environment: Environment?
 
+    func strayValues(in directory: String) -> [String] {
+      environment?.strayValues(for: loaded.plan, given: inputs, in: directory) ?? []
+    }
+
     func admission(_ binding: Binding, runsAnsible: Bool = true) -> Admission {
       Admission(
         of: loaded.plan, binding, as: identity, inventory: inventory, runsAnsible: runsAnsible)

@@ -43,7 +43,7 @@ struct PlanCommand: Command {
     let admission = placed.admission(bound, runsAnsible: !onlyAllowed)
     // The page says by itself that the chosen environment is closed.
     let blackout = asTable && placed.environment != nil ? nil : admission.blackout()
-    admission.warn(further: [blackout?.reason].compactMap(\.self))
+    admission.warn(further: placed.strayValues(in: chosen.place.directory) + [blackout?.reason].compactMap(\.self))
     if withDigest { Output.standard.write("\(try await PreviewDigest(of: loaded.plan, binding))\n") }
     let clock = SystemClock()
     let transport = SessionTransport(chosen.hosts.access, hiding: loaded.plan.secretVariables)

@@ -67,7 +67,7 @@ struct RunCommand: Command {
     let (loaded, binding) = (placed.loaded, try chosen.bind(placed, common.errorStyle))
     let overrides = try chosen.overrides(for: loaded.plan, binding)
     let admission = placed.admission(binding)
-    try admission.admit(overriding: overrides)
+    try admission.admit(overriding: overrides, further: placed.strayValues(in: chosen.place.directory))
     let resolved = queue && previewed == nil ? binding : try await HostPlaces.resolve(binding, chosen.hosts.access)
     let uploads = previewed == nil ? [:] : await PreviewDigest.uploads(of: loaded.plan, binding)
     if let previewed, try previewed != PreviewDigest(of: loaded.plan, resolved, uploads: uploads) {
