@@ -176,3 +176,22 @@ class Environments(ConfiguredTest):
         (place.runbooks / "site.runbook").write_text("shell `true`\n")
         self.run_in("prod", "work", "--yes", status=64)
         self.assertEqual(self.acted(), [])
+
+    def test_a_clean_submodule_is_committed(self):
+        place = self.place
+        self.configure("committed-only")
+        (place.directory / "shared").mkdir()
+        (place.directory / "shared/x.runbook").write_text("part x { step s { check `true` } }")
+        place.write("work", "use x")
+        for words in (["init", "-q"], ["add", "."], ["commit", "-qm1"]):
+            self.git("-C", "../shared", *words)
+        self.git("init", "-q")
+        shared = str(place.directory / "shared")
+        self.git("-c", "protocol.file.allow=always", "submodule", "-q", "add", shared, "parts")
+        self.git("add", ".")
+        self.git("commit", "-qm1")
+        (place.runbooks / "parts/notes").touch()
+        self.run_in("prod", "work")
+        self.git("config", "submodule.parts.ignore", "all")
+        (place.runbooks / "parts/x.runbook").write_text("part x { step s { check `:` } }")
+        self.run_in("prod", "work", status=64)

@@ -19,13 +19,18 @@ extension Provenance {
     let sources = Set(loaded.sources.map { Path.absolute($0.name) }).union([Path.whole(file)])
     let inside = sources.filter { $0.hasPrefix(Path.join(repository.root, "")) }
     let status = repository.ask(
-      ["status", "--porcelain=v2", "--branch", "--no-ahead-behind", "-uno"])
+      [
+        "status", "--porcelain=v2", "--branch", "--no-ahead-behind", "-uno",
+        "--ignore-submodules=untracked",
+      ])
     guard let commit = status.first?.wholeMatch(of: /# branch\.oid ([0-9a-f]{40,64})/)?.1 else {
       return nil
     }
     let isClean =
       status.allSatisfy { $0.hasPrefix("#") }
-      && repository.ask(["ls-files", "-v", "--"] + inside).count { $0.hasPrefix("H ") }
+      && repository.ask(["ls-files", "-v", "--recurse-submodules", "--"] + inside).count {
+        $0.hasPrefix("H ")
+      }
         == sources.count
     self.init(commit: String(commit), isModified: !isClean)
   }
