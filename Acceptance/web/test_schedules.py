@@ -100,6 +100,18 @@ class Schedules(ConfiguredTest):
         self.serve()
         self.assertEqual(eventually(self.acted), ["schedule nightly prod"])
 
+    def test_a_pause_outlasts_a_renaming(self):
+        self.place.write("work", ACT)
+        self.configure(rest=daily("nightly", "work"))
+        self.serve()
+        eventually(self.cursors)
+        self.ada.submit("/schedules/nightly/pause")
+        self.configure(rest=daily("renamed", "work") + daily("other", "incident"))
+        eventually(lambda: len(self.cursors()) == 3)
+        paused = self.sql("SELECT name FROM setting WHERE name LIKE '% paused' ORDER BY name")
+        self.assertEqual(paused, ["schedule nightly paused", "schedule renamed paused"])
+        self.assertIn("paused by ada", self.ada.send("GET", "/schedules").text)
+
     def test_a_schedule_that_returns_has_missed_nothing(self):
         self.place.write("work", ACT)
         nightly = daily("nightly", "work")

@@ -10,7 +10,7 @@ package struct ScheduleBook: Sendable {
   package init(of schedule: Schedule, in store: any RunStore) {
     self.store = store
     cursorName = schedule.cursorName
-    pauseName = "\(schedule.person) paused"
+    pauseName = Self.pauseSetting(of: schedule.person)
   }
 
   /// Nil if no server has seen the schedule yet.
@@ -37,6 +37,26 @@ package struct ScheduleBook: Sendable {
   package func pause(by person: String) async throws(JournalError) {
     try await store.updateSetting(pauseName) { _ in person }
   }
+
+  /// The name of the setting that says which runbook the schedule of this name has last had.
+  static func runbookSetting(of person: String) -> String { "\(person) runs" }
+
+  /// A new schedule stays paused if it replaces a paused one of the same runbook.
+  ///
+  /// - Parameter gone: each as `Schedule.person`.
+  /// - Returns: the one whose pause it has taken.
+  func inheritPause(of gone: [String], for runbook: String) async throws(JournalError) -> String? {
+    guard try await cursor() == nil else { return nil }
+    for former in gone where try await store.setting(Self.runbookSetting(of: former)) == runbook {
+      guard let person = try await store.setting(Self.pauseSetting(of: former)), !person.isEmpty
+      else { continue }
+      try await pause(by: person)
+      return former
+    }
+    return nil
+  }
+
+  private static func pauseSetting(of person: String) -> String { "\(person) paused" }
 
   /// Nothing that was due during the pause is made up for.
   package func resume(at now: Timestamp) async throws(JournalError) {

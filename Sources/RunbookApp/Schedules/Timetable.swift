@@ -57,10 +57,30 @@ import RunbookSystem
       // Another server may have had it all along, and be starting its run right now.
       if try await book.cursor() != nil { try await book.advance(to: now + -60_000) }
     }
+    try await keepPauses(of: before ?? [], in: configuration)
     if before != nil || !names.isEmpty {
       try await store.updateSetting(setting) { _ in names.joined(separator: "\n") }
     }
     noted = names
+  }
+
+  /// Renaming a schedule lifts no pause.
+  ///
+  /// - Parameter before: the names of the cursors that this server had.
+  private func keepPauses(of before: [String], in configuration: Configuration) async throws {
+    let known = before.map { $0.pieces(between: " ").prefix(2).joined(separator: " ") }
+    let gone = known.filter { person in !configuration.schedules.contains { $0.person == person } }
+    for schedule in configuration.schedules {
+      let runbook = schedule.identity.name
+      if !known.contains(schedule.person),
+        let former = try await ScheduleBook(of: schedule, in: store).inheritPause(
+          of: gone, for: runbook)
+      {
+        Output.error.write("\(schedule.person) is paused, like \(former), which it replaces\n")
+      }
+      try await store.updateSetting(ScheduleBook.runbookSetting(of: schedule.person)) { _ in runbook
+      }
+    }
   }
 
   private func settle(_ schedule: Schedule, at now: Timestamp) async -> Timestamp {
