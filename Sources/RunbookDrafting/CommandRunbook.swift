@@ -46,11 +46,31 @@ package struct CommandRunbook {
     (self.loaded, binding, warnings) = (loaded, bound, problems + found)
   }
 
+  /// A command of Reprise's own, for hosts that are known. The site's locks don't apply.
+  package init(_ code: String, titled title: String, on hosts: [Host]) throws(CommandError) {
+    let names = hosts.map(\.name)
+    let command = AdHocCommand(
+      hosts: names.joined(separator: ","), code: code, batchSize: nil, user: nil, timeout: nil)
+    loaded = try RunbookDirectory.load(
+      alone: Self.text(command, hosts: names, title: title), as: "exec")
+    var bound = Binding(
+      hosts: hosts, groups: [Self.group: names], inputs: ["exec_command": .string(code)])
+    bound.command = command
+    (binding, warnings) = (bound, [])
+  }
+
+  /// Those that the command runs on.
+  package var hosts: [Host] { (binding.groups[Self.group] ?? []).compactMap(binding.host) }
+
   /// Without batches, a host that fails or is down holds up no other.
-  private static func text(_ command: AdHocCommand, hosts: [String]) -> String {
+  private static func text(_ command: AdHocCommand, hosts: [String], title given: String? = nil)
+    -> String
+  {
     var secrets = TypedSecrets()
-    let title = Printable.words(
-      of: Printable.text(secrets.hide(in: String(command.code.lines[0].prefix(500)))), width: 60)
+    let title =
+      given
+      ?? Printable.words(
+        of: Printable.text(secrets.hide(in: String(command.code.lines[0].prefix(500)))), width: 60)
     // A variable of an Ansible inventory is kept only if the runbook's text names it.
     let columns = QuotedCode(command.code).variables.filter { $0.hasPrefix("host_") }.withoutRepeats
     let step = """

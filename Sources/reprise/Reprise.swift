@@ -29,7 +29,7 @@ struct Reprise: ParsableCommand {
       "Run and recover",
       [
         RunCommand.self, ExecCommand.self, ResumeCommand.self, RollbackCommand.self, ApproveCommand.self,
-        StopCommand.self, CancelCommand.self, CloseCommand.self,
+        StopCommand.self, CancelCommand.self, CloseCommand.self, UnlockCommand.self,
       ]
     ),
     (

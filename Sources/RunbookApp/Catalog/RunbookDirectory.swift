@@ -142,6 +142,11 @@ package struct RunbookDirectory {
     try Self.loaded(compile(SourceFile(name: Path.join(path, name), text: text)))
   }
 
+  /// The same without a site file.
+  package static func load(alone text: String, as name: String) throws(CommandError) -> Loaded {
+    try loaded(Compiler.compile(file: SourceFile(name: name, text: text)))
+  }
+
   private static func loaded(_ result: Compiler.Result) throws(CommandError) -> Loaded {
     guard let plan = result.plan else { throw .mistakes(result.diagnostics) }
     return Loaded(plan: plan, sources: result.sources, diagnostics: result.diagnostics)

@@ -75,16 +75,12 @@ struct ExecCommand: Command {
       hosts: words.joined(separator: ","),
       code: command.count == 1 ? command[0] : command.map(ShellQuoting.word).joined(separator: " "),
       batchSize: by, user: user, timeout: timeout)
-    // The built-in site has another cluster's hosts.
-    let directory = RunbookDirectory(
-      path: place.directory == BuiltInRunbooks.directory
-        ? (TextFile.exists("runbooks") ? "runbooks" : ".") : place.directory)
     let (overrides, hosts) = (
       try override.safeguards(of: "exec"), self.environment.completing(self.hosts)
     )
     let environment = try self.environment.name.map(Environment.named)
     let runbook = try CommandRunbook(
-      asked, on: words, in: directory, inventory: self.inventory, environment: environment)
+      asked, on: words, in: place.site, inventory: self.inventory, environment: environment)
     if !runbook.warnings.isEmpty {
       Output.error.write(
         DiagnosticRenderer.render(runbook.warnings, color: common.errorStyle.isColored) + "\n")
@@ -104,5 +100,14 @@ struct ExecCommand: Command {
       overrides: overrides, environment: environment, admission: admission,
       options: manner.driveOptions)
     return try await WatchedRun(session: session, expected: [:]).drive(manner)
+  }
+}
+
+extension RunbookOptions {
+  /// Where a command without a runbook finds its hosts. The built-in site has another cluster's.
+  var site: RunbookDirectory {
+    RunbookDirectory(
+      path: directory == BuiltInRunbooks.directory
+        ? (TextFile.exists("runbooks") ? "runbooks" : ".") : directory)
   }
 }

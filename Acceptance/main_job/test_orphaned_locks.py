@@ -1,0 +1,65 @@
+"""`reprise unlock` frees the host locks of a run whose state is gone."""
+
+import shlex
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+from served import eventually
+
+
+@pytest.fixture
+def lock(desk):
+    """A name of this test's own, since the hosts share /var/tmp with everything else."""
+    name = desk.directory.name
+    yield name
+    for file in files(name):
+        file.unlink()
+
+
+def files(name):
+    words = ["grep", "-slxF", "-Dskip", name, "/dev/null", *Path("/var/tmp").glob("reprise-lock-*")]
+    return list(map(Path, subprocess.run(words, capture_output=True, text=True).stdout.split()))
+
+
+def test_the_blocked_run_prints_the_command_and_that_is_recorded(desk, lock):
+    desk.add_hosts("db-1")
+    desk.write_steps(f'lock "{lock}" on db step go {{ confirm "Go?" }}')
+    desk.run(status=75)
+    holder = desk.json("runs")[0]["run"]
+    assert "reprise cancel" in desk.reprise("unlock", holder, "--hosts-of=work", status=64)
+    shutil.rmtree(desk.directory / "state")
+
+    said = desk.reprise("run", "work", *desk.login, status=76)
+    command = shlex.split(said[said.index("reprise unlock") :].splitlines()[0])[1:]
+    assert command[1] == holder
+    desk.reprise("unlock", holder[:3], "--hosts-of=work")
+    assert files(lock)
+    desk.reprise(*command)
+    assert not files(lock)
+    record = desk.json("runs")[0]
+    assert (record["title"], record["state"]) == (f"unlock {holder}", "succeeded")
+    assert lock in desk.reprise("logs", record["run"])
+    desk.reprise("resume", "work", "--yes")
+
+
+def test_nothing_is_freed_while_an_action_may_be_alive_on_any_host(desk, lock):
+    _, other = desk.add_hosts("db-1", "db-2")
+    desk.write_steps(
+        f"""hosts first is "db-1" hosts second is "db-2" lock "{lock}" on first
+        step look on db {{ check `true` }}
+        step long on second {{ run `note begun; gate finish` no rollback "a test" }}"""
+    )
+    desk.kill_when(other.notes, "run", "work", *desk.login)
+    holder = desk.json("runs")[0]["run"]
+    shutil.rmtree(desk.directory / "state")
+    unlock = ("unlock", holder, "--inventory=runbooks/hosts.txt", *desk.login)
+    assert "db-2" in desk.reprise(*unlock, status=76)
+    other.disconnect()
+    desk.reprise(*unlock, status=69)
+    assert files(lock)
+    other.start()
+    other.open("finish")
+    eventually(lambda: "freed the lock" in desk.reprise(*unlock, status=None))
+    assert not files(lock)
