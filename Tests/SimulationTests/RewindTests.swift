@@ -250,6 +250,21 @@ struct RewindTests {
     #expect(world.log == ["drain@local", "-drain@local"])
   }
 
+  @Test func anEditThatCannotBeKeptOffersARewind() async throws {
+    func text(_ drain: String) -> String {
+      """
+      input wanted = true
+      \(drain) step go { confirm "Go?" } \(drain.hasPrefix("phase") ? "}" : "")
+      """
+    }
+    let drain = "step drain { run `drain` rollback at end `-drain` }"
+    let run = try world.simulate(text(drain), hosts: 2)
+    try #require(try await run.drive() == .stopped(.waitingForPerson))
+    let review = try await run.correction(text("phase p when wanted { " + drain))
+    #expect(review.problems == [.neverUndone("drain")])
+    #expect(review.offer.rewinding?.plan.undone == [TaskID("drain")])
+  }
+
   @Test func noRewindCrossesAPointOfNoReturn() async throws {
     let run = try await stopped(
       """

@@ -59,10 +59,11 @@ struct Footprint: Sendable {
 }
 
 extension Host {
-  /// The machine or container, whatever an inventory calls it and whoever logs in.
+  /// The machine or container, whatever an inventory calls it and whoever logs in. An inventory does not know the place
+  /// that a run has resolved.
   var destination: String {
     var host = self
-    (host.user, host.address) = (nil, address.lowercased())
+    (host.user, host.address, host.place) = (nil, address.lowercased(), nil)
     return host.account
   }
 }

@@ -2,7 +2,7 @@
 extension PlanIndex {
   /// The place and the blocks around it, outermost first. A loop appears twice: as a whole, and as
   /// the iteration.
-  func ancestry(of place: Instance) -> [Instance] {
+  package func ancestry(of place: Instance) -> [Instance] {
     guard let own = node(named: place.path) else { return [] }
     var result: [Instance] = []
     var batch: [Int] = []

@@ -100,14 +100,21 @@ package struct CorrectionReview: Sendable {
     let isSecondThought =
       wish.rewinds && wish.target == nil && underway == nil && difference.isEmpty && places.isEmpty
     let kept = isSecondThought ? state.corrections.outdatedPlaces : []
-    let plan = possiblePlan(
-      to: Array(places) + kept + (underway?.places ?? []), isAsked: mustRewind)
+    let starts = Array(places) + kept + (underway?.places ?? [])
+    var plan = possiblePlan(to: starts, isAsked: mustRewind)
     // A resume does the same, without the words.
     let isNeedless =
       plan.map { $0.undone.isEmpty && $0.dropsNoResult } == true && review?.isSettled == true
-    let rewinding =
+    var rewinding =
       isNeedless && !mustRewind
       ? nil : plan.map { RewindChoice($0, review, wish, in: state, by: person) }
+    // What the edit contradicts can be taken back as well.
+    if rewinding?.offer == nil, refusal == nil, case let contradicted = review?.contradicted ?? [],
+      !contradicted.isEmpty
+    {
+      plan = possiblePlan(to: starts + contradicted, isAsked: mustRewind)
+      rewinding = plan.map { RewindChoice($0, review, wish, in: state, by: person) }
+    }
     if let rewinding { (offer.rewinding, offer.rewindWords) = (rewinding.offer, rewinding.words) }
     let isNamed =
       review?.used.isEmpty == false
