@@ -251,16 +251,10 @@ struct RewindTests {
   }
 
   @Test func anEditThatCannotBeKeptOffersARewind() async throws {
-    func text(_ drain: String) -> String {
-      """
-      input wanted = true
-      \(drain) step go { confirm "Go?" } \(drain.hasPrefix("phase") ? "}" : "")
-      """
-    }
-    let drain = "step drain { run `drain` rollback at end `-drain` }"
-    let run = try world.simulate(text(drain), hosts: 2)
+    let body = #"step drain { run `drain` rollback at end `-drain` } step go { confirm "Go?" }"#
+    let run = try world.simulate(body, hosts: 2)
     try #require(try await run.drive() == .stopped(.waitingForPerson))
-    let review = try await run.correction(text("phase p when wanted { " + drain))
+    let review = try await run.correction("input wanted = true phase p when wanted { \(body) }")
     #expect(review.problems == [.neverUndone("drain")])
     #expect(review.offer.rewinding?.plan.undone == [TaskID("drain")])
   }
