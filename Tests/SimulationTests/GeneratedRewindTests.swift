@@ -13,6 +13,14 @@ struct GeneratedRewindTests {
     }
   }
 
+  /// In turn: a new `start` after an old `stop`, an accepted file without its `apply`, two batches out of service, advice
+  /// that is refused, and twice a change that is undone with the rollback of a later version.
+  @Test(arguments: [1076, 1810, 3055, 6908, 5004, 7591] as [UInt64])
+  func onceFoundAFault(seed: UInt64) async throws {
+    let report = try await RewindTrial.run(seed: seed)
+    #expect(report.findings.isEmpty, "\(report)")
+  }
+
   @Test func manySucceedAfterARewind() async throws {
     var count = 0
     for seed in UInt64(0)..<20 {

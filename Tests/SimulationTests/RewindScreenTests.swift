@@ -77,6 +77,7 @@ struct RewindScreenTests {
     _ = try await run.drive()
     let review = try await run.correction(text("new"), rewinds: true, accept: ["old/put"])
     #expect(!review.isSettled && review.offer.rewinding?.rerun == ["old/put"])
+    #expect(review.offer.rewinding?.mayKeep == false)
   }
 
   @Test func whatStaysOnAHostThatIsLeftBehindIsNamed() async throws {

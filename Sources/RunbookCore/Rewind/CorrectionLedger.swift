@@ -31,7 +31,8 @@ package struct CorrectionLedger: Codable, Sendable {
     case .rollbackStarted(Instance("")): (rewind, pendingAdoption) = (nil, nil)
     case .adopted: pendingAdoption = nil
     case .checksRetried(let id, _): unproven.remove(id)
-    case .rollbackTaskEnded(let id, .done), .rollbackTaskEnded(let id, .doneByCheck): update(id)
+    case .rollbackTaskEnded(let id, .done), .rollbackTaskEnded(let id, .doneByCheck):
+      if !rewritten.contains(id) { update(id) }
     case .scopeEntered(let place), .scopeLeftOut(let place), .stepLeftOut(let place),
       .stepStarted(let place, _), .scopeReopened(let place):
       if !outdatedDecisions.isEmpty { outdatedDecisions.remove(place) }

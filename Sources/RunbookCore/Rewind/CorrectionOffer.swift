@@ -7,6 +7,8 @@ package struct CorrectionOffer: Sendable {
     /// The arguments of `--rerun` and `--accept` that settle every decision in its way.
     package let rerun: [String]
     package let accepted: [String]
+    /// False if the edit contradicts those tasks, so that they have to run again.
+    package var mayKeep: Bool = true
 
     package init(plan: RewindPlan, kept: [TaskID], rerun: [String], accepted: [String]) {
       (self.plan, self.kept, self.rerun, self.accepted) = (plan, kept, rerun, accepted)

@@ -58,7 +58,14 @@ package struct RewindPlan: Sendable {
       !id.batch.isEmpty && stretch.starts.contains { $0.batch.starts(with: id.batch) }
         && !slots.isDisjoint(with: Forgetting.slots(of: id, in: state))
     }.map(\.instance)
-    let wider = stretch.extended(to: rolledBack + blocks + overwritten)
+    // Old and new steps must not share one drain: the old `stop` may have no `start` in the new version.
+    let drains = stretch.surroundingChanges(in: state)
+    let outdated = state.corrections.outdatedTasks.filter { id in
+      state.tasks[id]?.isTouched == true && index.step(id.step)?.canBeUndone == true
+        && drains.contains { index.isMade(id.instance, inside: $0) }
+        && state.isBeyond(state.barrier(), id.instance)
+    }.map(\.instance)
+    let wider = stretch.extended(to: rolledBack + blocks + overwritten + outdated)
     return Set(wider.starts) == Set(stretch.starts) ? stretch : closure(of: wider, in: state)
   }
 }

@@ -61,6 +61,15 @@ extension Stretch {
     }
   }
 
+  /// The temporary changes inside which it begins.
+  func surroundingChanges(in state: RunState) -> [Instance] {
+    guard index.hasTemporaryChanges else { return [] }
+    return state.steps.keys.filter { change in
+      index.part(of: change.path, { $0.isUndoneAtEnd }) == true && !contains(change)
+        && starts.contains { index.isMade($0, inside: change) }
+    }
+  }
+
   /// What the run has decided without leaving a result: conditions, empty loops, and alternatives that it gave up.
   func decisions(in state: RunState) -> Set<Instance> {
     let given = state.rollbacks.keys.filter {

@@ -30,9 +30,9 @@ extension RunState {
       }
       guard index.step(task.id.step)?.apply != nil else { continue }
       switch task.outcome {
-      case nil, .failed(.action)?, .failed(.cancelled)?: ids.insert(task.id)
+      case nil, .failed(.action)?, .failed(.cancelled)?, .accepted?: ids.insert(task.id)
       // A failed check means that `apply` succeeded: it runs before the checks.
-      case .failed?, .done?, .doneByCheck?, .accepted?, .satisfied?, .abandoned?, .partlyUndone?:
+      case .failed?, .done?, .doneByCheck?, .satisfied?, .abandoned?, .partlyUndone?:
         break
       }
     }

@@ -20,7 +20,14 @@ enum RollbackScheduler {
     if let progress = prepare(ids, barrier: [], &pass) { return progress }
     let wanted = Set(ids).subtracting(pass.state.reinstated)
     let order = pass.state.undoTurns(pass.state.index.root, Instance(""), where: wanted.contains)
-    let progress = undo(order, of: .rewind, &pass)
+    // The batch in which the rewind ends stays out of service, so all others come first.
+    let held = stretch.surroundingChanges(in: pass.state).filter { !$0.batch.isEmpty }
+    let isLast = order.map { group in
+      held.contains { pass.state.index.isMade(group[0].task.instance, inside: $0) }
+    }
+    let turns =
+      zip(order, isLast).filter { !$1 }.map(\.0) + zip(order, isLast).filter { $1 }.map(\.0)
+    let progress = undo(turns, of: .rewind, &pass)
     guard progress == .ended else { return progress }
     pass.record(.rewindEnded)
     return .active

@@ -47,6 +47,12 @@ struct RewindChoice {
       plan: plan, kept: kept,
       rerun: rerun.map(\.description) + undecided.map(\.step).withoutRepeats,
       accepted: accepted.map(\.description))
+    guard let edit, review != nil, case let again = open.filter({ !kept.contains($0) }),
+      !again.isEmpty
+    else { return }
+    let keeping = Rewind(places: rewind.places, kept: kept + again, by: person)
+    offer?.mayKeep =
+      Self.accepting(edit, in: state.assuming([.rewindStarted(keeping), .rewindEnded])).isSettled
   }
 
   /// What is left after a rewind differs in nothing that bears on its result, or was kept by name.

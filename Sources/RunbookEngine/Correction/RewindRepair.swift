@@ -1,15 +1,35 @@
 import RunbookCore
 
-/// A rewind works with the run's own runbook. What has failed in it takes its code from the edited one.
+/// A rewind works with the run's own runbook. What has failed in it takes its code from the edited one, and a
+/// machine is reached at its corrected address.
 struct RewindRepair {
   private let state: RunState
   private let edit: Adoption
 
   init(of state: RunState, from edit: Adoption) { (self.state, self.edit) = (state, edit) }
 
-  /// Nil if the edit corrects nothing that has failed.
+  /// Nil if the edit corrects neither.
   func adoption(by person: String) -> Adoption? {
-    guard state.corrections.rewind != nil else { return nil }
+    let (plan, binding) = (repairedPlan, readdressed)
+    return plan == state.plan && binding == state.binding
+      ? nil : Adoption(plan: plan, binding: binding, sources: edit.sources, by: person)
+  }
+
+  /// Another row for a container is another container, in which there is nothing to undo.
+  private var readdressed: Binding {
+    var binding = state.binding
+    binding.hosts = binding.hosts.map { old in
+      guard var new = edit.binding.host(old.name), new.account != old.account,
+        old.containerClient == nil, new.containerClient == nil
+      else { return old }
+      new.columns = old.columns
+      return new
+    }
+    return binding
+  }
+
+  private var repairedPlan: Plan {
+    guard state.corrections.rewind != nil else { return state.plan }
     let (index, shown) = (
       PlanIndex(edit.plan), PlanIndex(state.corrections.pendingAdoption?.plan ?? state.plan)
     )
@@ -28,8 +48,7 @@ struct RewindRepair {
         step.rollback = edited.rollback
       }
     }
-    return plan == state.plan
-      ? nil : Adoption(plan: plan, binding: state.binding, sources: edit.sources, by: person)
+    return plan
   }
 
   /// A rollback that was edited together with its action belongs to the new action.
@@ -39,6 +58,7 @@ struct RewindRepair {
     guard step.rollbackText != nil, let code = edited.rollbackText, code != step.rollbackText else {
       return false
     }
-    return edited.action?.source == step.action?.source || code != shown.rollbackText
+    return edited.action?.source == step.action?.source
+      || edited.action?.source == shown.action?.source && code != shown.rollbackText
   }
 }

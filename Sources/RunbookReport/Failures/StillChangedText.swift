@@ -58,6 +58,12 @@ struct StillChangedText {
       ) { $0.apply ?? $0.action?.code }
   }
 
+  /// For a run that has succeeded: an operator has accepted these file actions, and nobody knows if their `apply` ran.
+  var acceptedUnapplied: [Line] {
+    let ids = changed.unapplied.filter { state.tasks[$0]?.hasSucceeded == true }
+    return list(ids, under: "Accepted as done, but perhaps not applied:") { $0.apply }
+  }
+
   /// Tasks by their steps, each with its code.
   private func list(_ ids: [TaskID], under head: String, _ code: (Step) -> Code?) -> [Line] {
     if ids.isEmpty { return [] }

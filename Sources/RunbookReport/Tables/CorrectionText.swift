@@ -42,7 +42,8 @@ package struct CorrectionText {
     let stays = ReportPage.grouped(plan.irreversible.filter(again.contains), by: \.step).map {
       ids in
       let reason = state.index.step(ids[0].step)?.reasonForNoRollback ?? ""
-      return "\(ids[0].step)\(state.place(ids)) (\(reason)); it runs again, unless you --accept it"
+      return "\(ids[0].step)\(state.place(ids)) (\(reason)); it runs again"
+        + (rewinding.mayKeep ? ", unless you --accept it" : "")
     }
     return [Line("A rewind goes back to \(Words.list(starts)):")]
       + rows("can't undo", stays, .attention)
