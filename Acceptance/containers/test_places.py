@@ -230,6 +230,11 @@ class Kubernetes(PlaceTest):
         configure("use-context lab")
         assert_shop_has("")
 
+        self.reprise("run", "r", status=75)
+        configure("use-context other")
+        self.inventory("kubectl", ansible_kubectl_namespace="shop")
+        self.assertIn("but this run works in", self.reprise("resume", "r", "--adopt", status=64))
+
 
 class Aliases(ServedTest):
     """Two machines, each with a home of its own, and the alias `web`."""
@@ -281,6 +286,7 @@ class Aliases(ServedTest):
         self.assertIn(f"web now leads to 127.0.0.1 port {self.second.port}", said)
         self.assertNotIn("--override", said)
         self.reprise("resume", "r", status=69)
+        self.reprise("resume", "r", "--override=reinstalled-host", status=69)
         self.point_at(self.first.port)
         self.reprise("resume", "r")
         self.assertEqual((self.changed.exists(), self.precious.read_text()), (False, "precious"))
@@ -306,6 +312,18 @@ class Aliases(ServedTest):
         self.point_at(Host(self.place, "moved").port)
         self.reprise("rollback", "r", "--yes")
         self.assertFalse(self.changed.exists())
+
+    def test_a_rewind_undoes_at_the_corrected_address(self):
+        change = "step s on boxes { run `echo $v >>~/changed` rollback `rm ~/changed` }"
+        self.place.write("r", "input v = 1 " + change + " step gate { check v == 2 }")
+        self.start(status=1)
+        self.point_at(1)
+        listing = json.loads((self.place.runbooks / "h.json").read_text())
+        moved = {"ansible_host": "127.0.0.1", "ansible_port": Host(self.place, "moved").port}
+        listing["_meta"]["hostvars"]["web"].update(moved)
+        (self.place.runbooks / "h.json").write_text(json.dumps(listing))
+        self.reprise("resume", "r", "--rewind", "--input=v=2", "--yes", "--reconnect-for=1s")
+        self.assertEqual(self.changed.read_text(), "2\n")
 
     def test_a_wrong_alias_may_be_repaired(self):
         self.point_at(1)

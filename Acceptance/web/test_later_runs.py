@@ -43,6 +43,18 @@ class LaterRuns(ServedTest):
         self.place.reprise("resume", old, "--yes")
         self.assertIn("later-runs", self.place.reprise("history", old))
 
+    def test_a_rewind_spares_an_older_run_that_has_acted_since(self):
+        question = 'lock "release" yielding step go { confirm "Go?" }'
+        self.place.write("hotfix", question + SWITCH.replace("$v", "9"))
+        self.place.reprise("run", "hotfix", status=75)
+        self.place.write("work", LOCK + SWITCH + READY)
+        self.place.reprise("run", "work", "--input=v=1", status=1)
+        self.place.reprise("resume", "hotfix", "--yes")
+        hotfix = self.place.runs()[-1]["run"]
+        refusal = self.place.reprise("resume", "work", "--rewind-to=switch", "--yes", status=75)
+        self.assertIn(hotfix, refusal)
+        self.assertEqual(self.current(), "9")
+
     def test_work_that_was_undone_does_not_count(self):
         old, new = self.overtake(LOCK + SWITCH)
         self.place.reprise("rollback", new)

@@ -69,7 +69,7 @@ package struct Admission: Sendable {
       }
       let why =
         overlap.hosts.map { Self.words($0, of: overlap.environment) }
-        ?? "the inventory of \(overlap.environment.name) can't be read"
+        ?? "the inventory of \(overlap.environment.name), \(overlap.environment.inventory ?? ""), can't be read"
       all.append(Blackout(safeguards: closed.safeguards, reason: "\(why), and \(closed.reason)"))
     }
     if all.count < 2 { return all.first }

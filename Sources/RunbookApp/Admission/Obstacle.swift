@@ -23,9 +23,21 @@ package enum Obstacle: Sendable {
       if state.isBeingUndone {
         try await LaterRun.all(after: state, in: store)
       } else {
-        try await LaterRun.all(overtaking: state, in: store)
+        try await overtakers(of: state, in: store)
       }
     return later.isEmpty ? nil : .laterRuns(later)
+  }
+
+  /// A rewind is a rollback first, and then a resume.
+  @MainActor private static func overtakers(of state: RunState, in store: any RunStore)
+    async throws(JournalError) -> [LaterRun]
+  {
+    let ahead = try await LaterRun.all(overtaking: state.corrected, in: store)
+    guard state.corrections.rewind != nil else { return ahead }
+    return try await ahead
+      + LaterRun.all(after: state, in: store).filter { run in
+        !ahead.contains { $0.summary.id == run.summary.id }
+      }
   }
 
   /// As the reason for a stop. It names no run, since a reader may not be allowed to see them.

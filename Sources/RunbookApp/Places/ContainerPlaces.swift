@@ -20,11 +20,31 @@ package enum ContainerPlaces {
           "/bin/sh", ["-c", command.survey], seconds: Limits.connectSeconds)
         let place = command.place(in: answer?.output ?? [])
         if client.program == .kubectl { try KubernetesVariables(command, place).requireAgreement() }
+        try requireSameEndpoint(place, of: host, as: earlier)
         known.updateValue(place, forKey: client)
       }
       binding.hosts[position].place = known[client] ?? nil
     }
     return binding
+  }
+
+  /// A row that differs from one of the run's only in its namespace means the same cluster, whatever is current now.
+  private static func requireSameEndpoint(_ place: HostPlace?, of host: Host, as earlier: [Host])
+    throws(CommandError)
+  {
+    func cluster(_ host: Host) -> ContainerClient? {
+      host.containerClient.map(key).map { client in
+        ContainerClient(
+          client.program, options: client.options.filter { !$0.hasPrefix("--namespace=") },
+          on: client.machine)
+      }
+    }
+    guard let meant = earlier.first(where: { cluster($0) == cluster(host) })?.place,
+      meant.endpoint != place?.endpoint
+    else { return }
+    throw .usage(
+      "\(host.name) would be in \(place?.description ?? "an unknown cluster"), but this run works in \(meant)",
+      help: "switch back to that context, or name the right one in the inventory")
   }
 
   /// For the clients on other machines.

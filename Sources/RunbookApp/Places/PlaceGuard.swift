@@ -89,8 +89,6 @@ struct PlaceGuard: Transport {
 }
 
 extension RunState {
-  /// The operator has said that a host is a new machine.
-  var acceptsOtherMachines: Bool {
-    !owner.overrides.isDisjoint(with: [.reinstalledHost, .replacedHost])
-  }
+  /// The operator has said that a name now means another machine. A host that was reinstalled keeps its address.
+  var acceptsOtherMachines: Bool { owner.overrides.contains(.replacedHost) }
 }

@@ -17,7 +17,8 @@ package struct LaterRun: Sendable {
     let own = Changes(of: old)
     guard old.hasSomethingToUndo || !old.barrier().isEmpty, let first = own.first else { return [] }
     // Consent to resume the run is no consent to undo it.
-    let overridden = old.rollbacks[Instance("")] == nil ? nil : old.laterRunsOverriddenAt
+    let isUndoing = old.rollbacks[Instance("")] != nil || old.corrections.rewind != nil
+    let overridden = isUndoing ? old.laterRunsOverriddenAt : nil
     return try await all(meeting: own, of: old, since: max(first, overridden ?? first), in: store) {
       _ in true
     }

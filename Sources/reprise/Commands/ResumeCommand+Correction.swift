@@ -11,12 +11,14 @@ extension ResumeCommand {
   var corrects: Bool { readsRunbook || rewindTo != nil }
 
   /// The options given so far, apart from decisions, to repeat in a suggested command.
-  var otherOptions: String {
+  var otherOptions: String { otherOptions(adopting: true) }
+
+  func otherOptions(adopting: Bool) -> String {
     var words = skipRollback.flatMap { ["--skip-rollback", $0] }
-    words += given.inputs.flatMap { ["--input", $0] }
+    if adopting { words += given.inputs.flatMap { ["--input", $0] } }
     words += answers.words.flatMap { ["--answer", $0] }
     words += override.given.flatMap { ["--override", $0] }
-    if let inventory = given.inventory { words += ["--inventory", inventory] }
+    if adopting, let inventory = given.inventory { words += ["--inventory", inventory] }
     return words.map { " " + Commands.quoted($0) }.joined() + Commands.limit(limit.given)
       + Commands.without(without.hosts)
   }
@@ -31,6 +33,13 @@ extension ResumeCommand {
     if !edited.warnings.isEmpty {
       Output.error.write(
         DiagnosticRenderer.render(edited.warnings, color: common.errorStyle.isColored) + "\n")
+    }
+    if edited.binding.hosts.map(\.name) != state.binding.hosts.map(\.name) {
+      Admission(
+        of: edited.plan, edited.binding, as: state.identity,
+        inventory: given.inventory ?? state.description?.inventory
+      )
+      .warn(further: [])
     }
     return RunCorrection(
       edited: edited, changedFiles: await RunCorrection.changedFiles(of: state), wish: wish)

@@ -185,7 +185,7 @@ struct ResumeCommand: Command {
           + "or add `--override skipped-guard`")
     case .failure(.repeatsChanges(let tasks, let mark)):
       let words = rerun.flatMap { ["--rerun", $0] } + accept.flatMap { ["--accept", $0] }
-      let again = words.map { " " + Commands.quoted($0) }.joined() + otherOptions + " --seen " + mark
+      let again = words.map { " " + Commands.quoted($0) }.joined() + otherOptions(adopting: false) + " --seen " + mark
       throw CommandError.usage(
         "already finished, and not in doubt: " + Words.list(tasks.map(\.description), most: 8),
         help: "to make those changes a second time: `\(manner.commands.resume(summary.id, again))`")
