@@ -204,3 +204,11 @@ def test_a_run_that_was_stored_in_mid_correction_goes_on(desk, journal, words, o
     before = desk.output(run="corrected")["output"]
     desk.reprise(*words, "corrected", status=75 if words == ["resume"] else 0)
     assert desk.output(run="corrected")["output"] == before + output
+
+
+def test_a_stored_run_still_names_the_upload_that_it_kept(desk):
+    load(desk, "kept/upload.sqlite")
+    (kept,) = [e for e in desk.json("history", "kept", "--events") if e["event"] == "resultsKept"]
+    assert kept["files"] == ["/tmp/reprise-kept-run/payload"]
+    report = json.loads(desk.reprise("report", "kept", "--format=json"))
+    assert report["fromBeforeCorrection"] == ["copy"]
