@@ -21,6 +21,12 @@ struct GeneratedRewindTests {
     #expect(report.findings.isEmpty, "\(report)")
   }
 
+  /// A temporary change is reopened, and then found to be needless without an attempt.
+  @Test func anEarlierRollbackIsNotTakenForTheLatest() async throws {
+    let report = try await EffectTrial.run(seed: 1573)
+    #expect(report.findings.isEmpty, "\(report)")
+  }
+
   @Test func manySucceedAfterARewind() async throws {
     var count = 0
     for seed in UInt64(0)..<20 {

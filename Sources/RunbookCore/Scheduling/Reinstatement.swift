@@ -67,7 +67,7 @@ struct Reinstatement {
   }
 
   private static func lastRollback(of task: TaskState, _ state: RunState) -> AttemptState? {
-    let last = task.attempts.last.flatMap { state.attempts[$0] }
+    let last = task.attempts.dropFirst(task.attemptsBeforeRerun).last.flatMap { state.attempts[$0] }
     return task.hasSucceeded && last?.attempt.purpose == .rollback ? last : nil
   }
 
