@@ -26,6 +26,7 @@ disabled_plugins = ["io.containerd.internal.v1.opt", "io.containerd.grpc.v1.cri"
 class Engine:
     def __init__(self, machine, name, *command):
         self.machine, self.name, self.images = machine, name, {}
+        self.command = command
         machine.wrap(name, *command)
         self.environment = {"PATH": f"{machine.state}/bin:{os.environ['PATH']}"}
 
