@@ -68,6 +68,7 @@ package final class OpenSSHDialer: Dialer {
     _ host: Host, _ target: SSHTarget, command: String, _ manner: Manner,
     receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) throws(TransportError) -> IOChannel {
+    try target.requireUnmoved(host)
     guard let log = logs.make() else {
       throw .unreachable("can't create a log for ssh: \(systemMessage())")
     }
