@@ -44,6 +44,22 @@ def test_the_blocked_run_prints_the_command_and_that_is_recorded(desk, lock):
     desk.reprise("resume", "work", "--yes")
 
 
+def test_a_run_without_a_terminal_shows_the_command_too(desk, lock):
+    desk.add_hosts("db-1")
+    desk.write_steps(f'lock "{lock}" on db step go {{ confirm "Go?" }}')
+    desk.run(status=75)
+    holder = desk.json("runs")[0]["run"]
+    shutil.rmtree(desk.directory / "state")
+    desk.serve(*desk.login)
+    ada = desk.invite("ada")
+    run = ada.wait(ada.start("work"), "stopped")
+    command = f"reprise unlock {holder} --hosts-of {run['run']}"
+    assert command in desk.reprise("show", run["run"], status=None)
+    assert command in ada.send("GET", f"/run/{run['run']}").text
+    desk.reprise(*command.split()[1:])
+    desk.reprise("resume", run["run"], "--yes")
+
+
 def test_nothing_is_freed_while_an_action_may_be_alive_on_any_host(desk, lock):
     _, other = desk.add_hosts("db-1", "db-2")
     desk.write_steps(

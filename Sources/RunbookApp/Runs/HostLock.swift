@@ -13,11 +13,6 @@ package struct HostLock: Hashable, Sendable {
 
   private static let files: String = "/var/tmp/reprise-lock-* /var/tmp/reprise-locks/*"
 
-  /// The id of the run that a host has named when it refused a lock.
-  package static func run(inRefusal text: String) -> String? {
-    text.firstMatch(of: #/" is held by run ([0-9a-z\-]{1,64}) of /#).map { String($0.1) }
-  }
-
   /// Those that runs with this id hold.
   package static func all(of run: String, on host: HostInquiry) async throws(TransportError)
     -> [HostLock]

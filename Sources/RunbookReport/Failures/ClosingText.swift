@@ -166,6 +166,7 @@ package struct ClosingText {
     case .skipRollback where state.reinstated.contains { state.tasks[$0]?.hasFailed == true }:
       return offer("To roll back without that temporary change")
     case .skipRollback: return offer("To leave that change in place and continue")
+    case .unlock(let holder): return offer("If the state of run \(holder) is gone for good")
     case .close: return offer("To leave everything as it is")
     case .resumeWithout, .rollbackWithout: return awaited.offer(command)
     case .resumeOverriding([.skippedGuard]) where state.lacksApproval: return offer("To continue without that approval")
@@ -244,7 +245,7 @@ package struct ClosingText {
     line.append(ShownState.failed.glyph)
     line.append(" a lock of this run is held on \(host)", .strong)
     line.append(": " + holder)
-    return [line] + owed + last("stopped", ". Once it is released:  ") + LockText(state).lines
+    return [line] + owed + alternatives + last("stopped", ". Once it is released:  ") + LockText(state).lines
   }
 
   /// For an interrupted run whose journal can't be written; all earlier events are safe.

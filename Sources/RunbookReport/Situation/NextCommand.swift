@@ -29,6 +29,8 @@ package enum NextCommand: Hashable, Sendable {
   case deny(StepPath)
   /// - Parameter on: replaces the old run's `--limit`.
   case startAgain(on: [String]?)
+  /// Frees the host locks of the run that blocks this one.
+  case unlock(holder: String)
   case cancel, close, cleanUp, show
 }
 
@@ -59,6 +61,7 @@ extension Commands {
     case .approve(let step): reply(to: step, in: state)
     case .deny(let step): deny(run, state.commandName(of: TaskID(step)))
     case .startAgain(let hosts): beginAnew(state, on: hosts)
+    case .unlock(let holder): completing("reprise unlock \(holder) --hosts-of \(run)")
     case .cancel: cancel(run)
     case .close: close(run)
     case .cleanUp: gc()
@@ -106,6 +109,10 @@ extension ReportWords {
     case .approve: self("approve", "répondre oui")
     case .deny: self("deny", "répondre non")
     case .startAgain: self("start again", "recommencer")
+    case .unlock(let holder):
+      self(
+        "free the lock, if the state of run \(holder) is gone for good",
+        "libérer le verrou, si l'état de \(holder) est définitivement perdu")
     case .cancel: self("stop its running actions", "arrêter ce qu'il exécute")
     case .close: self("leave everything as it is", "tout laisser en l'état")
     case .cleanUp: self("clean up on the hosts", "nettoyer les hôtes")

@@ -92,7 +92,10 @@ package struct NextCommands: Sendable {
         Self.startingAgain(without: hosts, state)
         + Self.overriding(state)
         + Self.leaving(state)
-    case .denied, .stateUnusable, .lockHeld, .lacking: main = .resume
+    case .lockHeld(_, let refusal):
+      let holder = refusal.firstMatch(of: #/" is held by run ([0-9a-z\-]{1,64}) of /#)
+      (main, alternatives) = (.resume, holder.map { [.unlock(holder: String($0.1))] } ?? [])
+    case .denied, .stateUnusable, .lacking: main = .resume
     case .superseded, .queued: main = .show
     case .copied(let place): main = .resumeCopy(in: place)
     }

@@ -278,9 +278,6 @@ import Synchronization
     case .ended(let outcome): lines = text(.ended(outcome)).lines
     case .stopped(.waitingForPerson):
       lines = ProposalText(state).lines(manner.commands) + text(.stopped(.waitingForPerson)).lines
-    case .stopped(.lockHeld(let host, let holder)):
-      let closing = text(.stopped(.lockHeld(host: host, holder: holder))).lines
-      lines = Array(closing.prefix(1)) + (await remedy(for: holder, manner)) + closing.dropFirst()
     case .stopped(let reason): lines = text(.stopped(reason)).lines
     case .journalFailed(.forgotten(let run, let host)) where state.isContainer(.host(host)):
       lines =
@@ -293,15 +290,6 @@ import Synchronization
       lines = hasRecorded ? self.lines(after: error, text) : Self.again(error, manner.common)
     }
     manner.output.write(lines.rendered(manner.style))
-  }
-
-  /// - Parameter refusal: what the host has said about its lock.
-  private func remedy(for refusal: String, _ manner: Manner) async -> [Line] {
-    guard let holder = HostLock.run(inRefusal: refusal) else { return [] }
-    if (try? await session.store.openRuns())?.contains(where: { $0.id == holder }) == true { return [] }
-    let words = ["reprise", "unlock", holder, "--hosts-of", session.run] + manner.common.location.stateFlags
-    return Line("If the state of run \(holder) is gone for good:  ")
-      .ending(with: Commands.line(words + (manner.hosts.kept == manner.kept ? [] : manner.hosts.flags)))
   }
 
   private func lines(after error: JournalError, _ text: (RunSummary.State) -> ClosingText) -> [Line] {
