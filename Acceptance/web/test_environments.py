@@ -134,6 +134,17 @@ class Environments(ConfiguredTest):
         place.write("other", "input base: string step s { check `test $base` }")
         self.assertNotIn("input `base`", said("run"))
 
+    def test_an_adoption_names_it_too(self):
+        place = self.place
+        self.configure("input = base=live")
+        text = 'input base = "test" step go { confirm "Go?" } step s { check `test $base` }'
+        place.write("db/work", text)
+        self.run_in("prod", "db/work", status=75)
+        place.write("db/work", text.replace("base", "renamed"))
+        self.assertIn("prod sets the input `base`", place.reprise("resume", "--adopt", status=75))
+        place.write("other", text)
+        self.assertNotIn("prod sets", place.reprise("resume", "--adopt", status=75))
+
     def git(self, *words):
         git = ["git", "-c", "user.name=t", "-c", "user.email=t@example.org", *words]
         return subprocess.check_output(git, cwd=self.place.runbooks, text=True).strip()

@@ -1,5 +1,7 @@
 """An old run is not resumed over the work of a later one, by whatever way."""
 
+import os
+import select
 import shlex
 
 from served import REPRISE, ServedTest, eventually
@@ -43,7 +45,7 @@ class LaterRuns(ServedTest):
         self.place.reprise("resume", old, "--yes")
         self.assertIn("later-runs", self.place.reprise("history", old))
 
-    def test_a_rewind_spares_an_older_run_that_has_acted_since(self):
+    def test_an_older_run_that_has_acted_since_counts(self):
         question = 'lock "release" yielding step go { confirm "Go?" }'
         self.place.write("hotfix", question + SWITCH.replace("$v", "9"))
         self.place.reprise("run", "hotfix", status=75)
@@ -51,6 +53,7 @@ class LaterRuns(ServedTest):
         self.place.reprise("run", "work", "--input=v=1", status=1)
         self.place.reprise("resume", "hotfix", "--yes")
         hotfix = self.place.runs()[-1]["run"]
+        self.assertIn(hotfix, self.place.reprise("resume", "work", status=75))
         refusal = self.place.reprise("resume", "work", "--rewind-to=switch", "--yes", status=75)
         self.assertIn(hotfix, refusal)
         self.assertEqual(self.current(), "9")
@@ -98,13 +101,79 @@ class LaterRuns(ServedTest):
         self.assertEqual(self.current(), "2")
         lead.wait(lead.decide(run, "resume", override=["later-runs"]), "succeeded")
 
-    def test_a_standby_stops_and_says_why(self):
+    def test_a_standby_does_not_carry_a_killed_run_over_them(self):
         place = self.place
-        place.write("work", 'input v: int step go { confirm "Go?" }\n' + self.writing())
-        place.reprise("run", "work", "--input=v=1", status=75)
-        place.reprise("run", "work", "--input=v=2", "--yes")
-        old = place.runs()[1]["run"]
-        place.reprise("approve", old, "go")
+        wait = "touch begun; while test $v = 1 -a -e begun -a ! -e current; do sleep 0.1; done"
+        step = f'input v: int step wait {{ run `{wait}` no rollback "it only waits" }}'
+        place.write("work", step + self.writing())
+        place.kill_when((place.runbooks / "begun").exists, "run", "work", "--input=v=1")
+        place.reprise("run", "work", "--input=v=2")
         place.spawn(REPRISE, "standby")
-        eventually(lambda: "--override later-runs" in place.reprise("show", old, status=None))
+        eventually(lambda: place.runs()[1]["state"] in ("stopped", "succeeded"))
         self.assertEqual(self.current(), "2")
+
+    def test_consent_to_resume_is_none_to_rewind(self):
+        place = self.place
+        place.write("work", LOCK + SWITCH + READY)
+        place.reprise("run", "work", "--input=v=1", status=1)
+        place.reprise("run", "work", "--input=v=2")
+        new, old = (run["run"] for run in place.runs())
+        passed = place.reprise("resume", old, "--override=later-runs", status=1)
+        place.reprise("resume", old, "--rewind-to=switch", "--yes", status=75)
+        self.assertIn(new, passed)
+        place.serve()
+        lead = place.invite("lead")
+        run = lead.api(f"/runs/{old}")
+        self.assertEqual(lead.decide(run, "rewind", 409, task="switch")["error"], "laterRuns")
+        self.assertEqual(self.current(), "2")
+        (place.runbooks / "fixed").touch()
+        lead.wait(lead.decide(run, "rewind", task="switch", override=["later-runs"]), "succeeded")
+        self.assertEqual(self.current(), "1")
+
+    def test_consent_does_not_cover_what_an_edit_adds(self):
+        place = self.place
+        place.write("work", LOCK + READY + SWITCH.replace("current", "own"))
+        place.write("other", READY + self.writing())
+        place.reprise("run", "work", "--input=v=1", status=1)
+        place.reprise("run", "other", "--input=v=2")
+        place.reprise("resume", "work", "--override=later-runs", status=1)
+        (place.runbooks / "fixed").touch()
+        place.write("work", LOCK + READY + self.writing())
+        place.reprise("resume", "work", "--adopt", "--yes", status=75)
+        self.assertEqual(self.current(), "2")
+        place.reprise("resume", "work", "--adopt", "--yes", "--override=later-runs")
+
+    def test_runs_that_passed_a_queued_one_do_not_count_later(self):
+        place = self.place
+        place.write("work", LOCK + READY + SWITCH)
+        place.reprise("run", "work", "--input=v=1", "--queue")
+        place.reprise("run", "work", "--input=v=2")
+        for _ in range(2):
+            place.reprise("resume", place.runs()[1]["run"], status=1)
+
+    def test_a_yes_covers_no_run_that_acted_during_the_question(self):
+        place = self.place
+        place.write("work", LOCK + READY + SWITCH)
+        place.reprise("run", "work", "--input=v=2")
+        place.reprise("run", "work", "--input=v=3")
+        keyboard, terminal = os.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        streams = dict.fromkeys(("stdin", "stdout", "stderr"), terminal)
+        rollback = place.spawn(
+            "setsid", "--ctty", REPRISE, "rollback", place.runs()[1]["run"], **streams
+        )
+        screen = bytearray()
+
+        def has_asked(times):
+            if select.select([keyboard], [], [], 0)[0]:
+                screen.extend(os.read(keyboard, 65536))
+            return screen.count(b"anyway?") == times or rollback.poll() is not None
+
+        eventually(lambda: has_asked(1))
+        place.reprise("run", "work", "--input=v=4")
+        os.write(keyboard, b"y\n")
+        eventually(lambda: has_asked(2))
+        os.write(keyboard, b"n\n")
+        self.assertEqual(rollback.wait(60), 75)
+        self.assertEqual(self.current(), "4")

@@ -1,7 +1,7 @@
 """An environment's rules protect its hosts, whatever a run calls itself."""
 
 import pytest
-from configured import FROZEN, ConfiguredTest, daily
+from configured import FROZEN, ConfiguredTest
 from peers import Host
 from served import REPRISE, eventually
 
@@ -66,15 +66,37 @@ class ProtectedHosts(HostsTest):
     def test_a_slip_in_the_configuration_opens_nothing(self):
         self.rules(FROZEN, staging="")
         self.run_in("staging", "work", status=76)
-        self.rules(FROZEN, staging="inventory = prod.csv")
-        self.run_in("staging", "work")
-        self.configure(f"inventory = mistyped.csv\n{FROZEN}", "inventory = staging.csv")
-        self.assertIn("can't be read", self.plain(status=76))
-        self.configure(FROZEN, "inventory = staging.csv")
+        self.configure(f"offer = work\n{FROZEN}", "inventory = staging.csv")
         self.plain(status=76)
         self.plain("--inventory=prod.csv", status=76)
         self.plain("--inventory=staging.csv")
-        self.assertEqual(self.acted(), ["prod-1 test", "staging-1 test"])
+        self.assertEqual(self.acted(), ["staging-1 test"])
+
+    def test_without_an_inventory_it_has_the_hosts_of_its_runs(self):
+        place = self.place
+        self.run_in("prod", "work")
+        place.write("other", HOSTS.replace("prod.csv", "staging.csv") + ASK)
+        for line, lack in (("", "no `inventory`"), ("inventory = typo.csv", "can't be read")):
+            self.configure(f"{line}\n{FROZEN}", "inventory = staging.csv")
+            self.assertIn(lack, place.reprise("run", "other", *LOGIN, status=75))
+            self.assertIn(lack, place.reprise("resume", "other", "--yes", warnings=True))
+            self.assertIn("prod-1 is a host of prod", self.plain(status=76))
+            place.reprise("exec", "--inventory=prod.csv", *LOGIN, "all", "true", status=76)
+        self.assertEqual(self.acted(), ["prod-1 live", "staging-1 test", "staging-1 test"])
+
+    def test_shared_hosts_with_other_values_are_named(self):
+        self.rules(FROZEN, staging="inventory = prod.csv")
+        self.assertIn("prod-1 is a host of prod too", self.plain("--environment=staging"))
+        self.rules(FROZEN, staging="inventory = prod.csv\ninput = base=live")
+        self.assertNotIn("warning", self.plain("--environment=staging"))
+
+    def test_an_adoption_names_the_hosts_of_an_environment(self):
+        self.place.write("work", HOSTS + ASK)
+        self.plain("--inventory=staging.csv", status=75)
+        adopt = ("resume", "work", "--adopt", "--inventory=prod.csv")
+        self.assertIn("prod-1 is a host of prod", self.place.reprise(*adopt, status=75))
+        self.rules(FROZEN)
+        self.place.reprise(*adopt, "--yes", status=76)
 
     def test_locks_hold_in_both_directions(self):
         self.place.write("work", HOSTS + 'lock "db"\n' + ASK)
@@ -86,6 +108,18 @@ class ProtectedHosts(HostsTest):
         self.run_in("prod", "work", status=76)
         self.run_in("staging", "work", status=75)
 
+    def test_later_work_on_the_same_hosts_counts_under_any_name(self):
+        place = self.place
+        place.write("work", HOSTS + 'lock "db"\n' + ACT + "step ok { check `test $base = test` }")
+        self.run_in("prod", "work", status=1)
+        self.run_in("staging", "work")
+        place.reprise("resume", "work@prod", status=1)
+        self.plain()
+        place.reprise("resume", "work@prod", status=75)
+        self.file.write_text(self.file.read_text().replace("environment prod", "environment live"))
+        self.run_in("live", "work", "--input=base=test")
+        self.assertIn("work@live", place.reprise("rollback", "work@prod", status=75))
+
     def test_a_lock_outlasts_the_name_of_its_environment(self):
         self.place.write("work", HOSTS + 'lock "db"\n' + ASK)
         self.run_in("prod", "work", status=75)
@@ -94,20 +128,6 @@ class ProtectedHosts(HostsTest):
         self.run_in("staging", "work", "--yes")
         self.place.reprise("cancel", "work@prod")
         self.run_in("live", "work", "--yes")
-
-    def test_the_api_the_page_and_a_schedule_are_refused(self):
-        nightly = daily("nightly", "work").replace("environment = prod", "time-zone = UTC")
-        self.rules(
-            f"offer = incident\n{FROZEN}", "inventory = staging.csv\noffer = incident", nightly
-        )
-        self.serve("--offer=work")
-        self.assertEqual(self.ada.api("/runs", {"runbook": "work"}, 409)["error"], "blackout")
-        page = self.ada.submit("/start/work", do="run")
-        self.assertRegex(page.text, r'type="checkbox" name="[^"]*freeze"')
-        self.after_downtime(hours=1)
-        self.serve("--offer=work")
-        self.assertIn("frozen", str(eventually(self.not_started)))
-        self.assertEqual(self.acted(), [])
 
 
 class StoredRuns(HostsTest):

@@ -60,8 +60,8 @@ package struct DriveOptions: Sendable {
   package var isStandby = false
   /// Take the run over only if it still has this many events.
   package var expectedEvents: Int?
-  /// Asked after each wait for a person, since the environment's window may have closed meanwhile.
-  package var blackout: (@Sendable (RunState) -> Blackout?)?
+  /// Asked after each wait for a person, since a window may have closed meanwhile, or another run may have acted.
+  package var blackout: (@Sendable (RunState) async -> Blackout?)?
 
   package init() {}
 }

@@ -10,9 +10,17 @@ import RunbookSystem
 ///     reprise run deploy --environment prod    # prod is frozen
 ///     reprise run deploy                       # prod-1 is a host of prod, and prod is frozen
 package struct Admission: Sendable {
+  /// Another environment, with the run's names for its hosts.
+  private typealias Overlap = (environment: Environment, hosts: [String])
+
   private let configuration: Configuration?
   private let own: Environment?
-  private let overlaps: [Footprint.Overlap]
+  private let footprint: Footprint?
+  private let runsPrograms: Bool
+  private var overlaps: [Overlap] = []
+  /// The environments whose inventory is missing or can't be read, unless they are known to overlap.
+  private var unlisted: [Environment] = []
+  private var hasRecalled: Bool = false
 
   /// For a new run, or its preview.
   ///
@@ -51,9 +59,39 @@ package struct Admission: Sendable {
     let others = (configuration?.environments ?? []).filter {
       (own == nil || own?.inventory == nil && $0.inventory != nil) && matters($0)
     }
-    (self.configuration, self.own) = (configuration, own)
-    let footprint: Footprint? = others.isEmpty ? nil : footprint()
-    overlaps = others.compactMap { footprint?.overlap(with: $0, runsAnsible: runsAnsible) }
+    (self.configuration, self.own, runsPrograms) = (configuration, own, runsAnsible)
+    self.footprint = configuration?.environments.isEmpty == false ? footprint() : nil
+    guard let reach = self.footprint, !reach.names.isEmpty else { return }
+    for other in others {
+      guard let hosts = reach.shared(with: other, runsPrograms: runsAnsible) else {
+        unlisted.append(other)
+        continue
+      }
+      if !hosts.isEmpty { overlaps.append((other, hosts)) }
+    }
+  }
+
+  /// Adds what the state knows of the environments that list no hosts.
+  ///
+  /// - Parameter open: called only if there are any.
+  @MainActor package func recalling(from open: @MainActor () async -> (any RunStore)?) async
+    -> Admission
+  {
+    guard !hasRecalled, !unlisted.isEmpty, let footprint, let store = await open() else {
+      return self
+    }
+    var result = self
+    (result.unlisted, result.hasRecalled) = ([], true)
+    for other in unlisted {
+      let recent = await other.recentHosts(in: store)
+      let hosts = await blocking { footprint.shared(among: recent, runsPrograms: runsPrograms) }
+      if hosts.isEmpty {
+        result.unlisted.append(other)
+      } else {
+        result.overlaps.append((other, hosts))
+      }
+    }
+    return result
   }
 
   /// The configuration that a later owner of the run has to read, if any.
@@ -67,9 +105,7 @@ package struct Admission: Sendable {
       guard let closed = overlap.environment.blackout(at: now, overriding: overrides) else {
         continue
       }
-      let why =
-        overlap.hosts.map { Self.words($0, of: overlap.environment) }
-        ?? "the inventory of \(overlap.environment.name), \(overlap.environment.inventory ?? ""), can't be read"
+      let why = Self.words(overlap.hosts, of: overlap.environment)
       all.append(Blackout(safeguards: closed.safeguards, reason: "\(why), and \(closed.reason)"))
     }
     if all.count < 2 { return all.first }
@@ -78,17 +114,42 @@ package struct Admission: Sendable {
       reason: all.map(\.reason).joined(separator: "; "))
   }
 
-  /// The hosts that would not get the inputs and secrets of their environment.
+  /// The hosts that would not get the inputs and secrets of their environment, or may lack its protection.
   package var warnings: [String] {
-    overlaps.filter { $0.environment.inventory != nil }.compactMap { overlap in
-      let (other, remedy) = (
-        overlap.environment, own.map { "give \($0.name) an `inventory` in \($0.file)" }
-      )
-      return overlap.hosts.map {
-        Self.words($0, of: other)
-          + ", but this run has \(own.map { "the settings of " + $0.name } ?? "none of its settings"): "
-          + (remedy ?? "add --environment \(other.name)")
+    let strangers: [String] = overlaps.map { other, hosts in
+      let remedy = own.map { "give \($0.name) an `inventory` in \($0.file)" }
+      return Self.words(hosts, of: other)
+        + ", but this run has \(own.map { "the settings of " + $0.name } ?? "none of its settings"): "
+        + (remedy ?? "add --environment \(other.name)")
+    }
+    return strangers + conflicts + gaps
+  }
+
+  /// Two environments may share hosts to have different windows. With different values, a line was probably copied.
+  private var conflicts: [String] {
+    guard let own, let footprint, !footprint.names.isEmpty else { return [] }
+    return (configuration?.environments ?? []).compactMap { other -> String? in
+      guard (own.inventory == nil) == (other.inventory == nil),
+        footprint.runbook.map(other.offers) ?? true,
+        let value = own.firstValue(of: footprint.plan, unlike: other)
+      else { return nil }
+      let hosts: [String]? =
+        own.inventory == other.inventory
+        ? footprint.names : footprint.shared(with: other, runsPrograms: false)
+      return hosts?.unlessEmpty.map {
+        "\(Self.words($0, of: other)) too, which sets another `\(value)`: check the `inventory` of \(own.name) in \(own.file)"
       }
+    }
+  }
+
+  private var gaps: [String] {
+    unlisted.compactMap { other -> String? in
+      let closed = other.blackout(at: SystemClock.wall)
+      if closed == nil, other.inventory == nil { return nil }
+      let lack =
+        other.inventory.map { "its inventory, \($0), can't be read" } ?? "it has no `inventory`"
+      return "this run may reach hosts of \(other.name), since \(lack): correct \(other.file)"
+        + (closed.map { "; " + $0.reason } ?? "")
     }
   }
 
@@ -111,26 +172,41 @@ package struct Admission: Sendable {
   }
 }
 
-extension RunState {
-  /// What keeps the run from going forward now. Nothing holds up a cancel, or the rollback of the whole run.
-  package func blackout(overriding further: Set<Safeguard> = [])
-    -> Blackout?
-  {
-    guard !isEnding else { return nil }
-    let overrides = calendarOverrides.union(further)
-    do {
-      guard let configuration = try Configuration.of(self) else { return nil }
-      _ = try configuration.environment(of: self)
-      return Admission(of: self, configuration) {
-        $0.blackout(at: SystemClock.wall, overriding: overrides) != nil
-      }.blackout(overriding: overrides)
-    } catch {
+extension Admission {
+  /// What keeps a run that exists from going forward now. Nothing holds up a cancel, or the rollback of the whole run.
+  @MainActor static func blackout(
+    of state: RunState, overriding further: Set<Safeguard>, in store: any RunStore,
+    warn: (String) -> Void
+  ) async -> Blackout? {
+    guard !state.isEnding else { return nil }
+    let overrides = state.calendarOverrides.union(further)
+    switch await blocking({ amongClosed(for: state, overriding: overrides) }) {
+    case .success(let listed):
+      let admission = await listed.recalling { store }
+      admission.gaps.forEach(warn)
+      return admission.blackout(overriding: overrides)
+    case .failure(let error):
       return Safeguard.calendar.filter { !overrides.contains($0) }.unlessEmpty.map {
         Blackout(
           safeguards: $0,
-          reason: "the windows of \(identity.environment ?? "its hosts") are unknown: "
+          reason: "the windows of \(state.identity.environment ?? "its hosts") are unknown: "
             + error.sentence(withHelp: false))
       }
+    }
+  }
+
+  private static func amongClosed(for state: RunState, overriding overrides: Set<Safeguard>)
+    -> Result<Admission, CommandError>
+  {
+    do throws(CommandError) {
+      let configuration = try Configuration.of(state)
+      _ = try configuration?.environment(of: state)
+      return .success(
+        Admission(of: state, configuration) {
+          $0.blackout(at: SystemClock.wall, overriding: overrides) != nil
+        })
+    } catch {
+      return .failure(error)
     }
   }
 }

@@ -3,17 +3,10 @@ import RunbookLanguage
 
 /// The hosts that a run can change, to be compared with those of an environment.
 struct Footprint: Sendable {
-  /// An environment whose hosts the run can change.
-  struct Overlap: Sendable {
-    let environment: Environment
-    /// The run's names for them. Nil if the environment's inventory can't be read, so that any host may be one.
-    let hosts: [String]?
-  }
-
-  private let plan: Plan
+  let plan: Plan
   private let hosts: [Host]
   /// Nil for `exec`.
-  private let runbook: String?
+  let runbook: String?
   private let hasDeclaredInventory: Bool
 
   /// - Parameter inventory: the one that was given instead of the declared one.
@@ -26,30 +19,52 @@ struct Footprint: Sendable {
     hasDeclaredInventory = inventory == nil
   }
 
-  /// - Parameter runsAnsible: if false, an inventory that needs Ansible has no hosts.
-  func overlap(with environment: Environment, runsAnsible: Bool) -> Overlap? {
-    if hosts.isEmpty { return nil }
+  var names: [String] { hosts.map(\.name) }
+
+  /// The run's names for the environment's hosts. Nil if the configuration does not tell which those are.
+  ///
+  /// - Parameter runsPrograms: if false, no place is resolved, and an inventory that needs Ansible has no hosts.
+  func shared(with environment: Environment, runsPrograms: Bool) -> [String]? {
     if environment.inventory == nil {
-      // Its hosts are those that its runbooks declare.
-      guard runbook.map(environment.offers) ?? true else { return nil }
-      if hasDeclaredInventory { return Overlap(environment: environment, hosts: hosts.map(\.name)) }
+      // It has the declared hosts of the runbooks that it names.
+      guard !environment.offered.isEmpty, let runbook, environment.offers(runbook) else {
+        return nil
+      }
+      if hasDeclaredInventory { return names }
     }
-    guard let machines = machines(in: environment.inventory, runsAnsible: runsAnsible) else {
-      return environment.inventory == nil ? nil : Overlap(environment: environment, hosts: nil)
-    }
-    return hosts.filter { machines.contains($0.destination) }.map(\.name).unlessEmpty.map {
-      Overlap(environment: environment, hosts: $0)
-    }
+    guard let rows = rows(of: environment.inventory, runsAnsible: runsPrograms) else { return nil }
+    let addresses = Set(hosts.map(\.address))
+    let candidates = rows.filter { $0.containerClient == nil || addresses.contains($0.address) }
+    let elsewhere = Set(
+      runsPrograms ? shared(among: Self.placed(candidates), runsPrograms: true) : [])
+    // A row that names no daemon or cluster may mean any of them, not only the current one.
+    let written = Set(rows.map(\.destination))
+    return hosts.filter { written.contains($0.destination) || elsewhere.contains($0.name) }.map(
+      \.name)
+  }
+
+  /// The run's names for those of these hosts that it can change.
+  func shared(among others: [Host], runsPrograms: Bool) -> [String] {
+    if others.isEmpty { return [] }
+    let index = Whereabouts.Index(of: others)
+    return (runsPrograms ? Self.placed(hosts) : hosts).filter(index.contains).map(\.name)
+  }
+
+  /// Contacts no host, and keeps the places that a run has journaled.
+  private static func placed(_ hosts: [Host]) -> [Host] {
+    if hosts.contains(where: { $0.place != nil }) { return hosts }
+    return (try? HostPlaces.resolve(Binding(hosts: hosts), after: Binding(), runsPrograms: true))?
+      .hosts ?? hosts
   }
 
   /// An inventory need not have the columns that this runbook declares for its own.
-  private func machines(in path: String?, runsAnsible: Bool) -> Set<String>? {
+  private func rows(of path: String?, runsAnsible: Bool) -> [Host]? {
     var undeclared = plan
     undeclared.inventory = nil
     for plan in plan.inventory == nil ? [plan] : [plan, undeclared] {
       let read = try? RunbookDirectory.inventory(
         of: plan, sources: [], override: path, runsAnsible: runsAnsible)
-      if let inventory = read?.inventory { return Set(inventory.rows.map(\.host.destination)) }
+      if let inventory = read?.inventory { return inventory.rows.map(\.host) }
       if read?.diagnostics.contains(where: { $0.code == .ansibleSource }) == true {
         return runsAnsible ? nil : []
       }
@@ -61,7 +76,7 @@ struct Footprint: Sendable {
 extension Host {
   /// The machine or container, whatever an inventory calls it and whoever logs in. An inventory does not know the place
   /// that a run has resolved.
-  var destination: String {
+  fileprivate var destination: String {
     var host = self
     (host.user, host.address, host.place) = (nil, address.lowercased(), nil)
     return host.account

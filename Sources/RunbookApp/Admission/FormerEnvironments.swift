@@ -28,12 +28,10 @@ import RunbookEngine
   }
 
   private func isSamePlace(_ state: RunState, _ other: RunState) -> Bool {
-    let (own, theirs) = (
-      Set(state.binding.hosts.map(\.destination)), other.binding.hosts.map(\.destination)
-    )
+    let (own, theirs) = (state.binding.hosts, other.binding.hosts)
     if own.isEmpty || theirs.isEmpty {
       return other.description?.configuration == configuration.path
     }
-    return !own.isDisjoint(with: theirs)
+    return own.contains(where: Whereabouts.Index(of: theirs).contains)
   }
 }

@@ -1,4 +1,5 @@
 import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// A start that a guest has asked for. The server checks its admission ahead of `reprise run`, which can refuse only with a text.
@@ -8,12 +9,11 @@ struct RequestedStart: Sendable {
   let limit: String?
   let steps: StepSelection
 
-  /// It may wait for an inventory program.
-  ///
   /// - Parameter inventory: that of `serve --inventory`.
-  func blackout(
-    in directory: String, inventory: String?, overriding overrides: Set<Safeguard>
-  ) -> Blackout? {
+  @MainActor func blackout(
+    in directory: String, inventory: String?, overriding overrides: Set<Safeguard>,
+    _ store: any RunStore
+  ) async -> Blackout? {
     guard let configuration = ServiceConfiguration.current?.content,
       configuration.environments.contains(where: {
         $0.blackout(at: SystemClock.wall, overriding: overrides) != nil
@@ -22,11 +22,13 @@ struct RequestedStart: Sendable {
     let own = configuration.environment(named: identity.environment)
     // With an inventory of its own, an environment obeys no other. A mistake is for the command to report.
     guard own?.inventory == nil,
-      let admission = try? admission(in: directory, inventory: own == nil ? inventory : nil, own)
+      let listed = await blocking({
+        try? admission(in: directory, inventory: own == nil ? inventory : nil, own)
+      })
     else {
       return own?.blackout(at: SystemClock.wall, overriding: overrides)
     }
-    return admission.blackout(overriding: overrides)
+    return await listed.recalling { store }.blackout(overriding: overrides)
   }
 
   private func admission(in directory: String, inventory: String?, _ own: Environment?)

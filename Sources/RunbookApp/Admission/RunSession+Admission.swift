@@ -1,23 +1,32 @@
 import RunbookCore
 import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 extension RunSession {
   /// Decides whether a run that was taken over may go on. If not, it is released; a standby leaves the reason in the journal.
   ///
   /// - Parameter agrees: whether the operator goes on in spite of these runs. A yes is journaled as an override.
+  ///   It also gets the runs that `--override` has passed, to name them.
   /// - Returns: false if the operator did not agree.
   /// - Throws: `blackout` while an environment is closed.
   @MainActor package mutating func admit(agrees: ([LaterRun]) -> Bool) async throws -> Bool {
-    if isHandover { return true }
+    let waived: Set<Safeguard> = isHandover ? Set(Safeguard.calendar) : []
     let obstacle: Obstacle?
     do {
-      obstacle = try await Obstacle.toContinue(opening.state, after: before, in: store)
+      obstacle = try await Obstacle.toContinue(
+        opening.state, after: before, overriding: waived, in: store
+      ) {
+        Output.error.write("warning: \(Printable.text($0))\n")
+      }
     } catch {
       await journal.release()
       throw error
     }
-    guard let obstacle else { return true }
+    guard let obstacle else {
+      if let passed = await overriddenRuns().unlessEmpty { _ = agrees(passed) }
+      return true
+    }
     if case .laterRuns(let later) = obstacle, agrees(later), let time = opening.facts.last?.time {
       let fact = Fact(time: time, event: .overridden(.laterRuns, by: Person.current.description))
       opening.state.apply(fact)
@@ -28,6 +37,16 @@ extension RunSession {
     await journal.release()
     if case .closed(let blackout) = obstacle { throw CommandError.blackout(blackout) }
     return false
+  }
+
+  @MainActor private func overriddenRuns() async -> [LaterRun] {
+    let others = opening.facts.map(\.event).filter {
+      if case .overridden(.laterRuns, _) = $0 { false } else { true }
+    }
+    if others.count == opening.facts.count { return [] }
+    // The override is also the way past a run that can't be read.
+    return (try? await Obstacle.overtakers(of: before.assuming(others), after: before, in: store))
+      ?? []
   }
 
   /// A window that closes stops no run, so neither does a change of its process.
@@ -48,8 +67,8 @@ extension RunOpening {
   {
     for (index, fact) in facts.enumerated() {
       guard case .locksTaken(let own) = fact.event else { continue }
-      let admission =
-        admission ?? Admission(of: state, try? Configuration.of(state))
+      let admission = await (admission ?? Admission(of: state, try? Configuration.of(state)))
+        .recalling { store }
       let all = try await (own + admission.furtherLocks(of: state, in: store)).withoutRepeats
       guard all.count > Set(own).count else { return }
       facts[index] = Fact(time: fact.time, event: .locksTaken(all))

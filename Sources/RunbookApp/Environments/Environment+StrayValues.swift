@@ -1,4 +1,5 @@
 import RunbookCore
+import RunbookSystem
 
 extension Environment {
   /// A warning for each value that none of its runbooks takes, if this run falls back on a value of its own. An input or a
@@ -25,6 +26,32 @@ extension Environment {
       (strayInputs.sorted().map { "input `\($0)`" } + straySecrets.sorted().map { "secret `\($0)`" })
       .map {
         "\(name) sets the \($0), which none of its runbooks has, so this run may use a default instead: correct \(file)"
+      }
+  }
+
+  /// The same for an edit that a run is about to adopt.
+  package static func strayValues(in edited: EditedRunbook, of state: RunState) -> [String] {
+    guard let environment = try? of(state) else { return [] }
+    let given = edited.plan.inputs.filter(edited.binding.isGiven).map { ($0.name, "") }
+    // `patroni/switchover` lies two levels below the directory of all runbooks.
+    let directory = state.identity.name.split(separator: "/").reduce(edited.plan.origin.file) {
+      path, _ in
+      Path.directory(of: path)
+    }
+    return environment.strayValues(
+      for: edited.plan, given: Dictionary(given) { $1 }, in: directory.isEmpty ? "." : directory)
+  }
+
+  /// An input or secret of the plan that the other environment sets, and not as this one does.
+  func firstValue(of plan: Plan, unlike other: Environment) -> String? {
+    let input = other.inputs(of: plan).filter { inputs[$0.key] != $0.value }.keys.min()
+    return input
+      ?? plan.allSecrets.map(\.name).first { name in
+        switch (secrets[name], other.secrets[name]) {
+        case (_, nil): false
+        case (.command(let own)?, .command(let theirs)?): own.text != theirs.text
+        case (let own, let theirs): own != theirs
+        }
       }
   }
 }

@@ -73,7 +73,6 @@ package struct Approval: Sendable {
 extension RunState {
   /// What becomes of a run without an owner after a yes. One that an operator has stopped stays stopped; nil leaves it at that.
   func nextAfterAnswer(continues: Bool) -> StopReason? {
-    if let blackout = blackout() { return .blackout(blackout) }
     switch owner.stopReason {
     case nil, .waitingForPerson?, .blackout?:
       if isWithStandbys { return nil }

@@ -25,7 +25,7 @@ package struct InputCorrection: Sendable {
   package var canRewind: Bool { rewindArguments != nil }
   private(set) var arguments: [String]
   private let rewindArguments: [String]?
-  private var rewinds: Bool = false
+  private(set) var rewinds: Bool = false
 
   /// Whether it overrides a safeguard, or undoes and repeats changes, which takes the role force.
   package var needsForce: Bool { outdatesApproval || !changedSteps.isEmpty || !canKeep || rewinds }

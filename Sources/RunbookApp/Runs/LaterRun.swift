@@ -11,22 +11,26 @@ package struct LaterRun: Sendable {
 
   /// The newest of those whose changes are still in place. A run that holds one of the locks now keeps the rollback
   /// from starting anyway, so then there are none.
-  @MainActor package static func all(after old: RunState, in store: any RunStore)
+  @MainActor package static func all(
+    after old: RunState, forRewind: Bool = false, in store: any RunStore
+  )
     async throws(JournalError) -> [LaterRun]
   {
     let own = Changes(of: old)
     guard old.hasSomethingToUndo || !old.barrier().isEmpty, let first = own.first else { return [] }
-    // Consent to resume the run is no consent to undo it.
-    let isUndoing = old.rollbacks[Instance("")] != nil || old.corrections.rewind != nil
-    let overridden = isUndoing ? old.laterRunsOverriddenAt : nil
+    // Consent to resume or rewind the run is no consent to roll it back.
+    let isUnderway = forRewind ? old.corrections.rewind != nil : old.rollbacks[Instance("")] != nil
+    let overridden = isUnderway ? old.laterRunsConsent.toUndo : nil
     return try await all(meeting: own, of: old, since: max(first, overridden ?? first), in: store) {
       _ in true
     }
   }
 
-  /// The runs that were started after a stopped one, and whose work it could overwrite if it went on. A one-off
+  /// The runs that have acted since a stopped one began, and whose work it could overwrite if it went on. A one-off
   /// command does not count: that is how people mend a run.
-  @MainActor static func all(overtaking old: RunState, in store: any RunStore)
+  ///
+  /// - Parameter anew: no earlier override counts.
+  @MainActor static func all(overtaking old: RunState, anew: Bool, in store: any RunStore)
     async throws(JournalError) -> [LaterRun]
   {
     guard let started = old.startedAt,
@@ -34,10 +38,12 @@ package struct LaterRun: Sendable {
     else { return [] }
     var own = Changes(of: old, withDirectories: true)
     own.addPlannedFiles(of: old)
-    let since = max(started, old.laterRunsOverriddenAt ?? started)
-    return try await all(meeting: own, of: old, since: since, in: store) {
-      $0.started > started && !$0.isOneOff
-    }
+    let consent = old.laterRunsConsent
+    let passed: [Timestamp?] = [
+      consent.leftQueueAt, old.plan.yields ? own.first : nil, anew ? nil : consent.toGoOn,
+    ]
+    let since = passed.compactMap(\.self).max() ?? started
+    return try await all(meeting: own, of: old, since: since, in: store) { !$0.isOneOff }
   }
 
   @MainActor private static func all(
@@ -46,7 +52,9 @@ package struct LaterRun: Sendable {
   ) async throws(JournalError) -> [LaterRun] {
     let locks = Set(old.lockNamesOfPlan + old.lockNames)
     guard !locks.isEmpty || !own.files.isEmpty else { return [] }
-    let ownHostLocks = hostLocks(of: old)
+    let ownHostLocks = hostLocks(of: old).mapValues { Whereabouts.Index(of: $0) }
+    let ownPlaces = Whereabouts.Index(own.files.keys)
+    let ownHosts = Whereabouts.Index(of: old.binding.hosts + (old.binding.outside ?? []))
     var found: [LaterRun] = []
     for run in try await store.runs(limit: Int(Int32.max))
     where run.id != old.runID && run.lastEvent >= since && counts(run) {
@@ -61,16 +69,25 @@ package struct LaterRun: Sendable {
       let state = try await store.state(of: run.id)
       if state.outcome == nil, !locks.isDisjoint(with: state.lockNames) { return [] }
       let changes = Changes(of: state, since: since, withDirectories: own.hasDirectories)
-      let files = changes.files.filter { file in own.files[file.key]?.isEmpty == false }.flatMap {
-        place, paths in
-        paths.filter { path in own.files[place, default: []].contains { overlap($0, path) } }
+      let files = changes.files.flatMap { place, paths -> [String] in
+        let ownPaths: [String] = ownPlaces.matches(of: place).flatMap { own.files[$0] ?? [] }
+        return paths.filter { path in ownPaths.contains { overlap($0, path) } }
       }
-      let shared =
+      let onHosts = hostLocks(of: state).filter { name, hosts in
+        hosts.contains { ownHostLocks[name]?.contains($0) == true }
+      }
+      // Another environment has other locks, unless it is only another name for these hosts.
+      let isSamePlace =
+        !changes.hosts.isEmpty
+        && changes.hosts.compactMap(state.host(named:)).allSatisfy(ownHosts.contains)
+      let namesakes: [String] =
+        isSamePlace ? state.declaredLockNames.filter(old.declaredLockNames.contains) : []
+      let shared: [String] =
         changes.first == nil
         ? []
         : (state.lockNamesOfPlan + state.lockNames).withoutRepeats.filter(locks.contains)
           .unlessEmpty
-          ?? Set(hostLocks(of: state).intersection(ownHostLocks).map { $0[0] }).sorted()
+          ?? Set(namesakes).union(onHosts.keys).sorted()
       if !shared.isEmpty || !files.isEmpty {
         found.append(
           LaterRun(
@@ -80,12 +97,13 @@ package struct LaterRun: Sendable {
     return found
   }
 
-  /// Each lock's name with a machine that it is held on. Runs of all environments share these.
-  private static func hostLocks(of state: RunState) -> Set<[String]> {
-    Set(
-      state.hostsWithLocks.compactMap(state.host(named:)).flatMap { host in
-        state.lockNames(on: host.name).map { [$0, host.machine] }
-      })
+  /// The hosts that each lock is held on. Runs of all environments share these.
+  private static func hostLocks(of state: RunState) -> [String: [Host]] {
+    var hosts: [String: [Host]] = [:]
+    for host in state.hostsWithLocks.compactMap(state.host(named:)) {
+      for name in state.lockNames(on: host.name) { hosts[name, default: []].append(host) }
+    }
+    return hosts
   }
 
   /// Why it matters: `held the lock "release"; changed /etc/app.conf`.
@@ -113,8 +131,8 @@ package struct LaterRun: Sendable {
 private struct Changes {
   /// When the first of these actions started.
   private(set) var first: Timestamp?
-  /// The paths on each machine. Inventories may name one machine differently, so its address stands for it.
-  private(set) var files: [String: Set<String>] = [:]
+  private(set) var hosts: Set<String> = []
+  private(set) var files: [Whereabouts: Set<String>] = [:]
   /// Whether the destination of a directory upload is among the paths.
   let hasDirectories: Bool
 
@@ -128,6 +146,7 @@ private struct Changes {
         continue
       }
       first = min(first ?? start, start)
+      if let host = task.id.host { hosts.insert(host) }
       guard let step = state.index.step(task.id.step), step.changesFiles else { continue }
       addFiles(of: task.id, step, in: state, isAhead: false)
     }
@@ -152,12 +171,12 @@ private struct Changes {
       case .stash(let globs, _)?: globs
       default: [step.action?.file].compactMap(\.self)
       }
-    let machine = id.host.flatMap(state.host(named:))?.machine
-    files[machine ?? "", default: []].formUnion(
+    files[Whereabouts(of: id.host.flatMap(state.host(named:))), default: []].formUnion(
       templates.map { state.text($0, for: id, environment: step.environment, isAhead: isAhead) })
   }
 }
 
-extension Host {
-  fileprivate var machine: String { "\(address):\(port ?? 22) \(proxy ?? "")" }
+extension Plan {
+  /// Whether a run lets others pass until its first change.
+  var yields: Bool { !locks.isEmpty && locks.allSatisfy { $0.isYielding == true } }
 }

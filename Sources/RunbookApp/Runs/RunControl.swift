@@ -92,7 +92,10 @@ import RunbookSystem
         return .recorded
       }
       let arguments = decision.arguments(for: state)
-      if arguments.first == "resume" { try await admit(state, overriding: overrides, for: guest) }
+      if arguments.first == "resume" {
+        try await admit(
+          state, with: decision.name == "rewind" ? .rewind : nil, overriding: overrides, for: guest)
+      }
       try await launcher.takeOver(
         run, arguments + overrides.map(\.argument), as: person,
         secrets: HandedSecrets(secrets, for: state.plan))
@@ -208,7 +211,8 @@ import RunbookSystem
       _ = try await load(correction.run.id, seen: nil, for: guest, roles: [.force])
     }
     let state = try await store.state(of: correction.run.id)
-    try await admit(state, overriding: overrides, for: guest)
+    try await admit(
+      state, with: correction.rewinds ? .rewind : .adoption, overriding: overrides, for: guest)
     try await launcher.takeOver(
       correction.run, correction.arguments + overrides.map(\.argument), as: guest.name,
       secrets: HandedSecrets(secrets, for: state.plan))
@@ -216,9 +220,12 @@ import RunbookSystem
 
   /// The command checks again, but can refuse only with a text.
   private func admit(
-    _ state: RunState, overriding overrides: [Safeguard], for guest: Invitations.Guest
+    _ state: RunState, with correction: Obstacle.Correction?, overriding overrides: [Safeguard],
+    for guest: Invitations.Guest
   ) async throws {
-    switch try await Obstacle.toContinue(state, overriding: Set(overrides), in: store) {
+    switch try await Obstacle.toContinue(
+      state, with: correction, overriding: Set(overrides), in: store)
+    {
     case .closed(let blackout)?: throw Refusal.blackout(blackout)
     case .laterRuns(let later)?:
       throw Refusal.laterRuns(later.map(\.summary).filter(guest.sees).map(\.id))

@@ -216,9 +216,8 @@ import RunbookSystem
         kind: .keyReused, reason: "This key has started run \(run.id), with a different request.")
     }
     if let run = try await started() { return (run, false) }
-    let blackout = await blocking { [directory = runbooks.path, inventory] in
-      request.start.blackout(in: directory, inventory: inventory, overriding: request.overrides)
-    }
+    let blackout = await request.start.blackout(
+      in: runbooks.path, inventory: inventory, overriding: request.overrides, store)
     if let blackout {
       throw RunControl.Refusal.blackout(blackout)
     }

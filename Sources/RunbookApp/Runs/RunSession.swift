@@ -132,11 +132,12 @@ package struct RunSession {
     by name: String = Person.current.signature, in store: any RunStore, epoch: Int? = nil,
     mark: String? = nil, continues: Bool = true
   ) async throws(JournalError) -> Bool {
+    let blackout: Blackout? = isApproved ? try await Obstacle.afterAnswer(in: store.state(of: run), store) : nil
     let taken = try await takeOver(run, in: store, options: DriveOptions(), by: name) {
       (state, opener) throws(NotAskedProblem) in
       try RunOpening(
         answering: question, mark: mark, isApproved: isApproved, comment: comment,
-        then: state.nextAfterAnswer(continues: continues), in: state,
+        then: blackout.map(StopReason.blackout) ?? state.nextAfterAnswer(continues: continues), in: state,
         by: opener)
     }
     guard case .success(let session) = taken else { return false }
@@ -277,6 +278,8 @@ package struct RunSession {
     }
     journal.tell { observe(.notice($0)) }
     let guarded = await PlaceGuard(transport, for: opening.state, hosts)
+    var options = options
+    options.blackout = { [store] in await Obstacle.afterAnswer(in: $0, store) }
     let driver = RunDriver(
       opening: opening, journal: crashing(journal), transport: guarded,
       clock: SystemClock(notBefore: before.lastEventAt),

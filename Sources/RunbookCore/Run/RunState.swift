@@ -640,7 +640,7 @@ extension RunState {
   package var copiedTo: String? {
     if case .copied(let place)? = owner.stopReason { place } else { storage.parts.lifecycle.copiedTo }
   }
-  package var laterRunsOverriddenAt: Timestamp? { storage.parts.lifecycle.laterRunsOverriddenAt }
+  package var laterRunsConsent: LaterRunsConsent { storage.parts.lifecycle.laterRunsConsent }
   var allowsShortLists: Bool { storage.parts.lifecycle.allowsShortLists }
   package var isStoppedByOperator: Bool { storage.parts.lifecycle.isStoppedByOperator }
   package var calendarOverrides: Set<Safeguard> { storage.parts.lifecycle.calendarOverrides }

@@ -3,6 +3,8 @@ import RunbookCore
 /// Operator commands, from the terminal or from other processes.
 final class OperatorInbox {
   private(set) var nextPoll: Timestamp
+  /// A wait for a person has ended in this turn.
+  private(set) var needsAdmission: Bool = false
   /// Operator requests to refuse, because the run is not waiting for them.
   private var refusedRequests: [Int] = []
   private var presets: [PresetAnswer]
@@ -125,9 +127,7 @@ final class OperatorInbox {
         let hasWaited =
           answeredFromOptions.remove(id) == nil && run.state.questions(of: id.instance).isEmpty
         if hasWaited, run.state.looksAgainAfterWait { run.record(.waitEnded) }
-        if hasWaited, let blackout = context.options.blackout?(run.state) {
-          run.leave(.blackout(blackout))
-        }
+        if hasWaited { needsAdmission = context.options.blackout != nil }
       } else if let request {
         refusedRequests.append(request)
       }
@@ -141,6 +141,13 @@ final class OperatorInbox {
       run.record(.cancelRequested(by: by), request: request)
       for key in run.state.inFlight { run.afterCommit { self.attempts.cancel(key) } }
     }
+  }
+
+  /// Stops the run unless it may go on. The answer and the stop are committed together.
+  nonisolated(nonsending) func admit() async {
+    needsAdmission = false
+    guard run.end == nil, let blackout = await context.options.blackout?(run.state) else { return }
+    run.leave(.blackout(blackout))
   }
 
   private func isAsking(_ wording: String, _ id: TaskID) -> Bool {

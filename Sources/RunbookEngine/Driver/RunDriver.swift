@@ -93,6 +93,7 @@ package actor RunDriver {
     -> DriveEnd?
   {
     for input in inputs { take(input) }
+    if inbox.needsAdmission { await inbox.admit() }
     timer.tick(at: context.clock.now())
     if run.end == nil, let later = pacer.pause(after: inputs, at: context.clock.now()) {
       timer.wake(at: later, &group)

@@ -12,6 +12,11 @@ extension Admission {
     warn(further: further)
   }
 
+  /// A state that does not exist yet knows no hosts.
+  @MainActor func recalling(_ location: StateLocation) async -> Admission {
+    await recalling { try? await location.openStore() }
+  }
+
   func warn(further: [String]) {
     for text in warnings + further { Output.error.write("warning: \(Printable.text(text))\n") }
   }

@@ -48,7 +48,6 @@ struct DrivingOptions: ParsableArguments {
     options.isAttended = isAttended || waitForAnswers
     options.isStandby = Person.isStandby
     options.expectedEvents = expectedEvents
-    options.blackout = { $0.blackout() }
     return options
   }
 

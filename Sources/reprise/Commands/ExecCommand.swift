@@ -86,10 +86,11 @@ struct ExecCommand: Command {
         DiagnosticRenderer.render(runbook.warnings, color: common.errorStyle.isColored) + "\n")
     }
     let inventory = self.inventory ?? environment?.inventory
-    let admission = Admission(
+    let admission = await Admission(
       of: runbook.loaded.plan, runbook.binding,
       as: RunIdentity(AdHocCommand.listedName, in: environment?.name),
-      inventory: inventory)
+      inventory: inventory
+    ).recalling(common.location)
     try admission.admit(overriding: overrides)
     let manner = WatchedRun.Manner(
       common: common, hosts: hosts, driving: driving, confirmsAll: false, isJSON: json)

@@ -40,7 +40,7 @@ struct PlanCommand: Command {
     let placed = try chosen.compile(isRecorded: false).placed
     let (loaded, bound) = (placed.loaded, try chosen.bind(placed, common.errorStyle, onlyAllowed: onlyAllowed))
     let binding = try await HostPlaces.resolve(bound, chosen.hosts.access)
-    let admission = placed.admission(bound, runsAnsible: !onlyAllowed)
+    let admission = await placed.admission(binding, runsAnsible: !onlyAllowed).recalling(common.location)
     // The page says by itself that the chosen environment is closed.
     let blackout = asTable && placed.environment != nil ? nil : admission.blackout()
     admission.warn(further: placed.strayValues(in: chosen.place.directory) + [blackout?.reason].compactMap(\.self))

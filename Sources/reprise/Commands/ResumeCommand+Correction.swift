@@ -34,13 +34,10 @@ extension ResumeCommand {
       Output.error.write(
         DiagnosticRenderer.render(edited.warnings, color: common.errorStyle.isColored) + "\n")
     }
-    if edited.binding.hosts.map(\.name) != state.binding.hosts.map(\.name) {
-      Admission(
-        of: edited.plan, edited.binding, as: state.identity,
-        inventory: given.inventory ?? state.description?.inventory
-      )
-      .warn(further: [])
-    }
+    await Admission(
+      of: edited.plan, edited.binding, as: state.identity,
+      inventory: given.inventory ?? state.description?.inventory
+    ).recalling(common.location).warn(further: Environment.strayValues(in: edited, of: state))
     return RunCorrection(
       edited: edited, changedFiles: await RunCorrection.changedFiles(of: state), wish: wish)
   }

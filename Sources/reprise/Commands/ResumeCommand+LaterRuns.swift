@@ -16,7 +16,9 @@ extension ResumeCommand {
       heading: "Later runs have made changes since. Resuming can overwrite their work:",
       manner: manner
     ).isAgreed(
-      "Resume run \(run) anyway?", refusal: lead.ending(with: manner.commands.resume(run, wish)))
+      "Resume run \(run) anyway?",
+      isOverridden: (try? override.safeguards(of: "resume"))?.contains(.laterRuns) == true,
+      refusal: lead.ending(with: manner.commands.resume(run, wish)))
   }
 
   /// The options that `otherOptions` leaves out.

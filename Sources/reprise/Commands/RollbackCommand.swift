@@ -96,9 +96,14 @@ struct RollbackCommand: Command {
         NoReturnText(state, commands: manner.commands).refusal.rendered(manner.style))
       return .failed
     }
-    if !later.isEmpty {
-      guard agrees(despite: later, to: summary.id, isOverridden: overrides.contains(.laterRuns), manner) else { return .stopped }
+    let isOverridden = overrides.contains(.laterRuns)
+    var (unseen, seen): ([LaterRun], Set<String>) = (later, [])
+    while !unseen.isEmpty {
+      guard agrees(despite: unseen, to: summary.id, isOverridden: isOverridden, manner) else { return .stopped }
       overrides.insert(.laterRuns)
+      seen.formUnion(unseen.map(\.summary.id))
+      // Another run may have acted while the question was open.
+      unseen = try await LaterRun.all(after: state, in: store).filter { !seen.contains($0.summary.id) }
     }
     guard
       let session = try await RunSession.end(

@@ -66,7 +66,7 @@ struct RunCommand: Command {
     let (placed, provenance) = try chosen.compile(isRecorded: true)
     let (loaded, binding) = (placed.loaded, try chosen.bind(placed, common.errorStyle))
     let overrides = try chosen.overrides(for: loaded.plan, binding)
-    let admission = placed.admission(binding)
+    let admission = await placed.admission(binding).recalling(common.location)
     try admission.admit(overriding: overrides, further: placed.strayValues(in: chosen.place.directory))
     let resolved = queue && previewed == nil ? binding : try await HostPlaces.resolve(binding, chosen.hosts.access)
     let uploads = previewed == nil ? [:] : await PreviewDigest.uploads(of: loaded.plan, binding)

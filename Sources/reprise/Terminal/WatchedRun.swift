@@ -119,7 +119,9 @@ import Synchronization
     if manner.isAttended, end == .stopped(.inDoubt) {
       interruptions.restoreSignals()
       let events = session.eventCount + newEvents
-      if let next = try await decideAboutChanges(state, events: events, manner) {
+      if var next = try await decideAboutChanges(state, events: events, manner) {
+        let question = try ResumeCommand.parse([session.run])
+        guard try await next.session.admit(agrees: { question.agrees(despite: $0, to: state.runID, manner) }) else { return .stopped }
         return try await next.drive(manner)
       }
     }

@@ -20,12 +20,12 @@ struct Lifecycle: Codable, Sendable {
   private(set) var calendarOverrides: Set<Safeguard> = []
   private(set) var isNoReturnOverridden: Bool = false
   private(set) var allowsShortLists: Bool = false
-  /// When an operator last chose to roll the run back in spite of later runs.
-  private(set) var laterRunsOverriddenAt: Timestamp?
+  private(set) var laterRunsConsent: LaterRunsConsent = .init()
   /// Where the run was copied after its final outcome.
   private(set) var copiedTo: String?
 
   mutating func apply(_ fact: Fact) {
+    laterRunsConsent.apply(fact)
     switch fact.event {
     case .ownerTook(_, _, _, _, let isStandby):
       if isStandby, !isAnswered { isWithStandbys = true }
@@ -60,7 +60,6 @@ struct Lifecycle: Codable, Sendable {
       // While a cancel is pending only an operator can start a rollback, and that overrides the cancel.
       cancelledBy = nil
     case .overridden(.shortList, _): allowsShortLists = true
-    case .overridden(.laterRuns, _): laterRunsOverriddenAt = fact.time
     case .stepFailed, .taskEnded(_, .failed): isTriedAgain = false
     case .taskEnded: isStoppedByOperator = false
     default: break

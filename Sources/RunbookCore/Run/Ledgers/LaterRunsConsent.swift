@@ -1,0 +1,38 @@
+/// Up to when the work of other runs no longer holds this one up.
+///
+/// `--override later-runs` covers the runs so far, for what the operator was about to do: this way forward, this rewind or
+/// this rollback. Each of them endangers other work.
+package struct LaterRunsConsent: Codable, Sendable {
+  package private(set) var toGoOn: Timestamp?
+  package private(set) var toUndo: Timestamp?
+  private var isRollingBack: Bool = false
+  /// The next adoption belongs to a rewind, and was agreed to with it.
+  private var awaitsAdoption: Bool = false
+  private var owners: Int = 0
+  /// The run was started with `--queue`, and nobody has picked it up yet.
+  package private(set) var isQueued: Bool = false
+  package private(set) var leftQueueAt: Timestamp?
+
+  mutating func apply(_ fact: Fact) {
+    switch fact.event {
+    case .ownerTook:
+      if isQueued { leftQueueAt = fact.time }
+      (owners, isQueued) = (owners + 1, false)
+    case .ownerLeft(.queued): isQueued = owners == 1
+    case .overridden(.laterRuns, _):
+      toUndo = fact.time
+      if !isRollingBack { toGoOn = fact.time }
+    case .rollbackStarted(Instance("")):
+      if !isRollingBack { toUndo = nil }
+      (isRollingBack, awaitsAdoption) = (true, false)
+    case .scopeReopened(Instance("")): isRollingBack = false
+    case .rewindStarted(let rewind):
+      (toGoOn, toUndo) = (nil, nil)
+      (isRollingBack, awaitsAdoption) = (false, rewind.adoption != nil)
+    case .adopted:
+      if !awaitsAdoption { toGoOn = nil }
+      awaitsAdoption = false
+    default: break
+    }
+  }
+}
