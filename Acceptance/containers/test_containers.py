@@ -202,6 +202,56 @@ class Docker(AnyEngine, Inventoried):
             ["conf:old", "lines:old", "tree/a:old", "conf", "lines", "tree"],
         )
 
+    def replace_after(self, steps, status):
+        self.start()
+        self.recreate()
+        self.sh("umask 022; mkdir /srv/data /data; echo old | tee /srv/conf /srv/data/f /data/f")
+        last = 'step q { confirm "Go?" } step z on boxes { run `echo z >/srv/log` rollback `rm /srv/log` }'
+        self.place.write("r", steps + last)
+        self.place.reprise("run", "r", status=75)
+        self.recreate()
+        self.place.reprise("resume", "r", "--yes", status=status)
+        self.assertEqual(self.log(), "" if status else "z\n")
+
+    def test_a_replacement_that_loses_nothing_stops_nothing(self):
+        (self.place.runbooks / "tree").mkdir()
+        (self.place.runbooks / "tree/a").write_text("new\n")
+        self.replace_after(
+            """step a on boxes { write "/srv/conf" { content "new" } }
+            step b on boxes { upload "tree/" to "/srv/tree/" }
+            step c on boxes { stash "/srv/data/*" }
+            step d on boxes { run `echo d >/srv/d` check `test -e /srv/d` lasting rollback `rm /srv/d` }""",
+            status=0,
+        )
+        self.place.reprise("rollback", "r", "--yes")
+        self.assertEqual(self.sh("cd /srv; grep -r . . | sort"), "./conf:old\n./data/f:old\n")
+
+    def test_one_change_that_may_be_lost_stops_the_run(self):
+        kept = 'step a on boxes { write "/srv/conf" { content "new" } }'
+        for change in (
+            'write "/data/f" { content "new" }',
+            'stash "/data/*" to "/srv/aside"',
+            'write "/srv/more" { content "new" } apply `touch /data/built`',
+            "run `touch /data/made` check `true` rollback `:`",
+        ):
+            self.replace_after(f"{kept} step b on boxes {{ {change} }}", status=73)
+
+    def test_another_user_keeps_backups_on_the_volume_too(self):
+        def recreate():
+            self.recreate()
+            # The image has only BusyBox. Like sudo, this clears the environment.
+            sudo = '#!/bin/sh\nfor code; do :; done; exec env -i PATH=/bin nsenter -F -S 65534 -G 65534 sh -c "$code"'
+            self.sh(f"echo {shlex.quote(sudo)} >/bin/sudo; chmod 755 /bin/sudo")
+
+        self.start()
+        recreate()
+        self.sh("umask 022; echo old >/srv/conf; chown -R nobody:nogroup /srv")
+        self.place.write("r", 'step a on boxes { write "/srv/conf" { content "new" } as "nobody" }')
+        self.place.reprise("run", "r")
+        recreate()
+        self.place.reprise("rollback", "r", "--yes")
+        self.assertEqual(self.sh("cat /srv/conf"), "old\n")
+
     def test_root_keeps_no_backup_where_another_user_could_swap_it(self):
         self.start()
         self.recreate()

@@ -2,93 +2,87 @@
 
 import json
 import os
-import re
 import shutil
-import uuid
 
 import engines
 import pytest
-from engine_machine import program, run
+from engine_machine import program
 from peers import Host
+from places import CHANGE, QUESTION, PlaceTest, TwoDaemonsTest, TwoMachinesTest
 from saved_state import FIXTURES, load, save
-from served import REPRISE, Place, ServedTest
-
-CHANGE = "step s on boxes { run `touch /srv/changed` rollback `rm /srv/changed` }"
-QUESTION = 'step q { confirm "Go?" }'
+from served import REPRISE, Place, eventually
 
 
-class PlaceTest(ServedTest):
-    def setUp(self):
-        super().setUp()
-        self.name = "c" + uuid.uuid4().hex[:8]
-        self.reprise = self.place.reprise
-        self.place.write("r", QUESTION + CHANGE)
-        for name in list(self.place.environment):
-            if re.match("DOCKER_|CONTAINER|KUBE|K8S_", name):
-                del self.place.environment[name]
+class TwoDaemons(TwoDaemonsTest):
+    def test_a_run_keeps_the_daemon_of_a_variable_that_is_gone(self):
+        self.docker("context", "use", "prod")
+        self.environment["DOCKER_HOST"] = self.staging.socket
+        self.reprise("run", "r", status=75)
+        del self.environment["DOCKER_HOST"]
+        self.reprise("resume", "r", "--approve=q")
+        self.assert_staging_has("changed\n")
 
-    def inventory(self, connection, **columns):
-        columns = {"name": "box", "address": self.name, "ansible_connection": connection, **columns}
-        (self.place.runbooks / "h.tsv").write_text(
-            "\t".join(columns) + "\n" + "\t".join(columns.values()) + "\n"
-        )
-        (self.place.runbooks / "site.runbook").write_text('inventory "h.tsv" hosts boxes is "box"')
+    def test_a_queued_run_keeps_the_place_of_its_first_owner(self):
+        self.reprise("run", "r", "--queue")
+        self.assertIn(self.staging.socket, self.reprise("resume", "r", status=75))
+        self.docker("context", "use", "prod")
+        self.reprise("resume", "r", "--approve=q")
+        self.assert_staging_has("changed\n")
 
-    def shown(self):
-        return json.loads(self.reprise("hosts", "r", "--json"))["hosts"][0]
+    def test_a_queued_run_keeps_the_place_of_its_preview(self):
+        self.place.serve()
+        digest = self.place.invite("desk").api("/plans", {"runbook": "r"})["digest"]
+        self.reprise("run", "r", "--queue", f"--previewed={digest}")
+        self.docker("context", "use", "prod")
+        self.reprise("resume", "r", "--yes")
+        self.assert_staging_has("changed\n")
 
+    def test_a_client_that_answers_late_keeps_its_first_answer(self):
+        tools = self.place.directory / "tools"
+        tools.mkdir()
+        (tools / "docker").write_text("#!/bin/sh\nexit 1\n")
+        (tools / "docker").chmod(0o755)
+        path, config = self.environment["PATH"], self.environment["DOCKER_CONFIG"]
+        machine = Host(self.place, "machine", f"PATH={tools}:{path} DOCKER_CONFIG={config}")
+        self.inventory("docker", reprise_via=f"127.0.0.1:{machine.port}")
+        self.place.write("r", f"step mend {{ run `rm {tools}/docker` rollback `:` }}" + CHANGE)
+        said = self.reprise("run", "r", "--identity=key", "--known-hosts=known", warnings=True)
+        self.docker("context", "use", "prod")
+        self.reprise("rollback", "r", "--yes")
+        self.assert_staging_has("")
+        self.assertIn("has not said where it leads", said)
 
-class TwoDaemons(PlaceTest):
-    @classmethod
-    def setUpClass(cls):
-        cls.staging = cls.enterClassContext(engines.docker())
-        cls.prod = cls.enterClassContext(engines.docker())
+    def start_without_a_place(self, *words, status):
+        """As an older release did."""
+        old = self.place.directory / "docker-without-contexts/docker"
+        old.parent.mkdir()
+        old.write_text(f'#!/bin/sh\n[ "$1" != context ] && exec {program("docker")} "$@"\n')
+        old.chmod(0o755)
+        self.environment["PATH"] = f"{old.parent}:{self.environment['PATH']}"
+        self.place.write("r", CHANGE + QUESTION)
+        said = self.reprise("run", "r", *words, status=status)
+        shutil.rmtree(old.parent)
+        self.docker("context", "use", "prod")
+        return said
 
-    def setUp(self):
-        super().setUp()
-        self.environment = self.place.environment
-        self.environment["DOCKER_CONFIG"] = str(self.place.directory / "docker")
-        self.environment["PATH"] = os.path.dirname(program("docker")) + ":/usr/bin:/bin"
-        for name, engine in {"staging": self.staging, "prod": self.prod}.items():
-            engine.start(self.name)
-            self.docker("context", "create", name, f"--docker=host={engine.socket}")
-        self.prod.sh(self.name, "echo precious >/srv/changed; touch -t 200101010000 /srv/changed")
+    def test_a_run_without_a_place_is_rolled_back_only_where_it_has_been(self):
+        self.start_without_a_place("--yes", status=0)
+        self.reprise("rollback", "r", "--yes", status=69)
+        self.assert_staging_has("changed\n")
         self.docker("context", "use", "staging")
-        self.inventory("docker")
+        self.reprise("resume", "r")
+        self.assert_staging_has("")
 
-    def docker(self, *arguments):
-        return run("docker", *arguments, env=self.environment)
-
-    def assert_staging_has(self, files):
-        self.assertEqual(self.staging.sh(self.name, "ls /srv"), files)
-        untouched = self.prod.sh(self.name, "date -r /srv/changed +%Y; ls -A /root")
-        self.assertEqual(untouched, "2001\n")
-
-    def test_each_setting_may_change_between_start_approval_resume_and_rollback(self):
-        elsewhere = self.place.directory / "elsewhere"
-        shutil.copytree(self.environment["DOCKER_CONFIG"], elsewhere)
-        self.docker(f"--config={elsewhere}", "context", "use", "prod")
-        self.docker(
-            f"--config={elsewhere}",
-            "context",
-            "update",
-            "staging",
-            f"--docker=host={self.prod.socket}",
-        )
-        usual = dict(self.environment)
-        for before, after in (
-            ({}, {"DOCKER_HOST": self.prod.socket}),
-            ({}, {"DOCKER_CONTEXT": "prod"}),
-            ({}, {"DOCKER_CONFIG": str(elsewhere)}),
-            ({"DOCKER_HOST": self.staging.socket}, {"DOCKER_CONFIG": str(elsewhere)}),
-        ):
-            self.place.environment = {**usual, **before}
-            self.reprise("run", "r", status=75)
-            self.place.environment = {**usual, **after}
-            self.reprise("resume", "r", "--approve=q")
-            self.assert_staging_has("changed\n")
-            self.reprise("rollback", "r", "--yes")
-            self.assert_staging_has("")
+    def test_a_run_without_a_place_takes_the_one_that_has_its_directory(self):
+        said = self.start_without_a_place(status=75)
+        self.assertIn("switch back", self.reprise("resume", "r", status=73))
+        self.docker("context", "use", "staging")
+        self.reprise("resume", "r", "--yes")
+        self.docker("context", "use", "prod")
+        self.reprise("rollback", "r", "--yes")
+        self.assertEqual(self.staging.sh(self.name, "ls /srv"), "")
+        self.assertEqual(self.prod.sh(self.name, "cat /srv/changed"), "precious\n")
+        self.assertIn("can't tell where it leads", said)
 
     def test_the_place_is_shown_and_survives_an_adoption(self):
         self.assertEqual(self.shown()["endpoint"], self.staging.socket)
@@ -236,49 +230,7 @@ class Kubernetes(PlaceTest):
         self.assertIn("but this run works in", self.reprise("resume", "r", "--adopt", status=64))
 
 
-class Aliases(ServedTest):
-    """Two machines, each with a home of its own, and the alias `web`."""
-
-    def setUp(self):
-        super().setUp()
-        self.reprise = self.place.reprise
-        other = Place(self)
-        self.first = Host(self.place, "first")
-        for name in ("key", "key.pub"):
-            shutil.copy(self.place.directory / name, other.directory)
-        self.second = Host(other, "second")
-        with (self.place.directory / "known").open("a") as known:
-            known.write((other.directory / "known").read_text())
-        self.changed, self.precious = self.place.directory / "changed", other.directory / "changed"
-        self.precious.write_text("precious")
-        self.config = self.place.directory / "config"
-        ssh = self.place.directory / "bin/ssh"
-        ssh.parent.mkdir()
-        ssh.write_text(f'#!/bin/sh\nexec {program("ssh")} -F {self.config} "$@"\n')
-        ssh.chmod(0o755)
-        self.place.environment["PATH"] = f"{ssh.parent}:{os.environ['PATH']}"
-        self.inventory()
-        self.place.write(
-            "r", QUESTION + "step s on boxes { run `echo >~/changed` rollback `rm ~/changed` }"
-        )
-        self.point_at(self.first.port)
-
-    def inventory(self):
-        # With options of its own, a host is looked up by name even if the account's configuration has no `Host` block.
-        plain = {"ansible_ssh_common_args": "-o IdentitiesOnly=yes"}
-        listing = {"_meta": {"hostvars": {"web": plain}}, "ungrouped": {"hosts": ["web"]}}
-        listing["all"] = {"children": ["ungrouped"]}
-        (self.place.runbooks / "h.json").write_text(json.dumps(listing))
-        (self.place.runbooks / "site.runbook").write_text('inventory "h.json" hosts boxes is "web"')
-
-    def point_at(self, port):
-        self.config.write_text(f"Host web\n HostName 127.0.0.1\n Port {port}\n")
-
-    def start(self, *words, status=0):
-        return self.reprise(
-            "run", "r", "--identity=key", "--known-hosts=known", *words, status=status
-        )
-
+class Aliases(TwoMachinesTest):
     def test_a_rollback_does_not_follow_an_alias_to_another_machine(self):
         self.start("--yes")
         self.point_at(self.second.port)
@@ -299,6 +251,48 @@ class Aliases(ServedTest):
         self.point_at(self.first.port)
         self.reprise("resume", "r", "--yes")
         self.assertEqual((self.changed.exists(), self.precious.read_text()), (True, "precious"))
+
+    def test_nor_does_a_resume_after_a_failure(self):
+        self.place.write(
+            "r",
+            "step gate { check `test -e go` } step s on boxes { run `rm ~/changed` rollback `:` }",
+        )
+        self.start(status=1)
+        (self.place.runbooks / "go").touch()
+        self.point_at(self.second.port)
+        self.reprise("resume", "r", "--ignore-drift", status=64)
+        self.assertTrue(self.precious.exists())
+
+    def test_nor_does_ssh_while_the_run_goes_on(self):
+        self.place.write(
+            "r",
+            """step gate { check `touch waits; test -e go` within 2m every 200ms }
+            step s on boxes { run `rm ~/changed` rollback `:` }""",
+        )
+        login = ["--identity=key", "--known-hosts=known", "--transport=openssh"]
+        engine = self.place.spawn(REPRISE, "run", "r", *login)
+        eventually((self.place.runbooks / "waits").exists)
+        self.point_at(self.second.port)
+        (self.place.runbooks / "go").touch()
+        self.assertEqual((engine.wait(90), self.precious.exists()), (69, True))
+
+    def test_the_alias_of_a_jump_host_counts_too(self):
+        def jump_through(machine):
+            self.point_at(self.first.port)
+            with self.config.open("a") as config:
+                config.write(
+                    f" ProxyJump gate\nHost gate\n HostName 127.0.0.1\n Port {machine.port}\n"
+                    f" IdentityFile {machine.key}\n UserKnownHostsFile {self.place.directory}/known\n"
+                )
+
+        jump_through(self.first)
+        self.start(status=75)
+        jump_through(self.second)
+        self.reprise("resume", "r", "--yes", status=64)
+        self.assertFalse(self.changed.exists())
+        jump_through(self.first)
+        self.reprise("resume", "r", "--yes")
+        self.assertTrue(self.changed.exists())
 
     def test_the_operator_may_accept_the_new_machine(self):
         self.start(status=75)
@@ -342,7 +336,8 @@ class Stored(PlaceTest):
         self.place.environment["DOCKER_HOST"] = "unix:///nonexistent/staging.sock"
         if version := os.environ.get("RECORD"):
             self.inventory("docker")
-            self.reprise("run", "r", status=75)
+            self.reprise("run", "r", "--queue")
+            self.reprise("resume", "r", status=75)
             (self.place.directory / "state/people").touch()
             save(self.place, None, FIXTURES / "places" / version)
         files = list(FIXTURES.glob("places/*.sqlite"))

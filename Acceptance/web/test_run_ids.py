@@ -1,10 +1,10 @@
-"""A state gives out an id once, also across `archive`."""
+"""A state gives out an id once, also across `archive`. Hosts tell apart the runs of two states."""
 
 import json
 
 import pytest
 from configured import ConfiguredTest
-from served import REPRISE
+from served import REPRISE, ServedTest
 
 
 class RunIDs(ConfiguredTest):
@@ -59,3 +59,51 @@ class RunIDs(ConfiguredTest):
 @pytest.mark.usefixtures("postgres")
 class SharedRunIDs(RunIDs):
     pass
+
+
+class TwoStates(ServedTest):
+    """One key gives both states the same id, as a schedule that both have does."""
+
+    def setUp(self):
+        super().setUp()
+        self.target, self.data = self.place.directory / "app.conf", self.place.directory / "data"
+        self.target.write_text("first")
+        self.data.mkdir()
+        self.place.write(
+            "work",
+            f"""input v: string
+            step put {{ write "{self.target}" {{ content "$v" }} }}
+            step clear {{ stash "{self.data}/*" }}
+            step q {{ confirm "Go?" }}""",
+        )
+
+    def start(self, state, *words, status=0):
+        (self.data / state).touch()
+        key = f"--start-key={'a' * 32}-{'b' * 32}"
+        self.reprise(state, "run", "work", key, f"--input=v={state}", *words, status=status)
+        return json.loads(self.reprise(state, "runs", "--json"))["run"]
+
+    def reprise(self, state, *words, status=0):
+        return self.place.reprise(*words, f"--state={state}", status=status)
+
+    def files(self):
+        return self.target.read_text().strip(), [file.name for file in self.data.iterdir()]
+
+    def test_each_run_restores_its_own_backup_and_stash(self):
+        self.assertEqual(self.start("one", "--yes"), self.start("two", "--yes"))
+        self.reprise("two", "rollback", "work", "--yes")
+        self.assertEqual(self.files(), ("one", ["two"]))
+        (self.data / "two").unlink()
+        self.reprise("one", "rollback", "work", "--yes")
+        self.assertEqual(self.files(), ("first", ["one"]))
+
+    def test_both_may_be_open_and_one_cleans_up_only_after_itself(self):
+        self.start("one", status=75)
+        self.start("two", status=75)
+        self.reprise("one", "resume", "work", "--yes")
+        self.reprise("one", "gc", "--older-than=0")
+        self.reprise("one", "stash", "work", "--purge", "--yes")
+        self.reprise("two", "resume", "work", "--yes")
+        self.reprise("two", "rollback", "work", "--yes")
+        self.assertEqual(self.files(), ("one", ["two"]))
+        self.assertEqual(self.reprise("one", "stash", "--json"), "")

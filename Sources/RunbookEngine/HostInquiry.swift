@@ -14,6 +14,7 @@ package struct HostInquiry: Sendable {
   let wake: @Sendable () -> Void
   /// What the host reported when `open` connected to it.
   var facts: HostFacts?
+  var isContainer: Bool = false
   /// Milliseconds that the host may take beyond the probes' time limits.
   private static let grace = 30_000
 
@@ -31,7 +32,8 @@ package struct HostInquiry: Sendable {
     }
     return HostInquiry(
       link: made.link, clock: clock, reports: { await mailbox.takeAll().compactMap(\.self) },
-      wake: { mailbox.put(nil) }, facts: made.facts)
+      wake: { mailbox.put(nil) }, facts: made.facts,
+      isContainer: destination.host?.containerClient != nil)
   }
 
   /// - Parameter limit: the timeout in milliseconds; nil means the sum of the probes' limits plus `grace`.

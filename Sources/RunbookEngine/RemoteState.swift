@@ -46,6 +46,7 @@ package enum RemoteState {
     package var bytes: Int
     /// The backup is at least `olderThan` days old.
     package var isOld: Bool
+    /// Its `nameOnHosts`.
     package var run: String { directory.split(separator: "/").first.map(String.init) ?? "" }
   }
 
@@ -99,6 +100,8 @@ package enum RemoteState {
   ) async throws(TransportError) -> [UInt8] {
     // Each user needs a distinct key. Hex encoding makes any user name valid in a key.
     let name = (user ?? "").utf8.map { String($0, radix: 16) }.joined()
+    var values = values
+    if host.isContainer { values["reprise_in_container"] = "yes" }
     return try await said(
       host,
       Exchange(
@@ -157,6 +160,6 @@ extension RunState {
   package func mark(of id: TaskID) -> String {
     var origin = id
     origin.step = originalName(of: id.step)
-    return ActionScript.mark(run: description?.id ?? "", origin)
+    return ActionScript.mark(run: description?.nameOnHosts ?? "", origin)
   }
 }

@@ -63,7 +63,9 @@ package struct RunOpening: Sendable {
     if description.environment != nil { record(.featureUsed(.environments), opener) }
     override(overrides, opener)
     if !previewed.isEmpty { record(.filesRead(previewed, .preview), opener) }
-    if isQueued { record(.ownerLeft(.queued), opener) } else { takeLocks(opener) }
+    if !isQueued { takeLocks(opener) }
+    if description.tag != nil { record(.featureUsed(.taggedNames), opener) }
+    if isQueued { record(.ownerLeft(.queued), opener) }
   }
 
   /// Resumes a run. `state` is the fold over its journal.

@@ -178,6 +178,12 @@ package enum RunID {
     }
   }
 
+  /// For `RunDescription.tag`.
+  package static func newTag() -> String {
+    var source = SystemRandomNumberGenerator()
+    return random(length: 8, using: &source)
+  }
+
   /// Whether the text is a valid run id. Anything else, such as a path, must never become a file name.
   package static func isValid(_ id: String) -> Bool {
     (1...64).contains(id.utf8.count)

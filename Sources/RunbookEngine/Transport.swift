@@ -109,6 +109,10 @@ package struct HostFacts: Hashable, Sendable {
   package var claims: [String]
   /// Where the state is kept, if the home could not take it.
   package var fallback: Fallback?
+  /// Where a container was found whose place the run did not know.
+  package var place: HostPlace?
+  /// In a replaced container: the tasks whose changes it still has.
+  var surviving: Set<TaskID> = []
 
   package struct Fallback: Hashable, Sendable {
     package var path: String

@@ -32,7 +32,7 @@ enum Projection {
         "UPDATE summary SET title = ?, hosts = ? WHERE run = ?",
         adoption.plan.title, adoption.binding.hosts.count, run)
     case .stopRequested, .cancelRequested, .closeRequested, .locksTaken, .hostLocked, .hostUnlocked,
-      .hostLockRefused, .hostGreeted, .hostAbandoned, .runCopied, .featureUsed,
+      .hostLockRefused, .hostGreeted, .hostAbandoned, .runCopied, .featureUsed, .placesResolved,
       .hostLost, .hostAwaited, .hostNoLongerAwaited,
       .hostGivenUp, .scopeEntered, .scopeLeftOut, .stepLeftOut, .omitted, .stepStarted, .stepFailed,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .rollbackStarted, .rollbackEnded,

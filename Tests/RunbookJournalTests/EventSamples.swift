@@ -27,6 +27,7 @@ enum EventSamples {
     case .cancelRequested: "cancelRequested"
     case .stopRequested: "stopRequested"
     case .closeRequested: "closeRequested"
+    case .placesResolved: "placesResolved"
     case .hostGreeted: "hostGreeted"
     case .hostLost: "hostLost"
     case .hostAwaited: "hostAwaited"
@@ -90,7 +91,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 74
+  static let caseCount = 75
 
   private static let runs: [Event] =
     [
@@ -131,6 +132,10 @@ enum EventSamples {
     .hostGreeted(host: .local, bootID: "", directoryID: "d\\\n\t\r/", freeBytes: 0),
     .hostAbandoned(host: "db-1", by: "ada@desk"), .runCopied(to: "/srv/archive"),
     .featureUsed(.directories),
+    .placesResolved([
+      PlacedHost("db-1", machine: HostPlace(endpoint: "db port 22")),
+      PlacedHost("cart", container: HostPlace(endpoint: "unix:///run/docker.sock")),
+    ]),
       .runEnded(.succeeded, without: ["db-1"]), .taskEnded(TaskID("a", host: "db-1"), .abandoned),
       .hostLost(host: "db-1", reason: "broken pipe"), .hostLost(host: .local, reason: "😀"),
     .hostGivenUp(host: "db-1", reason: "no route"), .hostGivenUp(host: .local, reason: ""),

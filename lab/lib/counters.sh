@@ -37,7 +37,7 @@ counts() {
       in_host "$host" cat "$COUNTED"
     done
     in_host install-01 grep -x install-script "$COUNTED"
-  } | sed -E "s/$1/RUN/g; s|/tmp/tmp\.[A-Za-z0-9]+|/tmp/tmp.X|g; s/ +$//" |
+  } | sed -E "s/$1-[0-9a-z]{8}\b/RUN/g; s/$1/RUN/g; s|/tmp/tmp\.[A-Za-z0-9]+|/tmp/tmp.X|g; s/ +$//" |
     sed -E 's|(failed-RUN/[^/ ]+)-[A-Za-z0-9]{6}([/ ])|\1\2|; s|(kept-files/RUN/)[0-9]+-[0-9]+|\1X|g' |
     sed -E 's/(:7000)\.[a-z0-9.]+/\1.X/g; s/( [^ ]+:7000\.X)\1+/\1/g' |
     awk '

@@ -12,6 +12,12 @@ struct TidyTests {
       .filter { !$0.hasPrefix(".") }.sorted()
   }
 
+  private func newestDirectory(_ site: Site, in home: String) async throws -> String {
+    let id = try await site.newestRun()
+    let name: String? = directories(home).first { $0.hasPrefix(id + "-") }
+    return try #require(name)
+  }
+
   @Test(.timeLimit(.minutes(2)))
   func gcRemovesOnlyTheDirectoriesOfEndedRunsOfThisState() async throws {
     let home = try LoopbackSSHD.makeDirectory()
@@ -27,10 +33,10 @@ struct TidyTests {
           step two { run `test -e "$marks/go"` no rollback "a test" }
         """)
       #expect(try await site.reprise("run", "work", environment: own).status == 1)
-      let failed = try await site.newestRun()
+      let failed = try await newestDirectory(site, in: home + "/here")
       try site.write("marks/go", "")
       #expect(try await site.reprise("run", "work", environment: own).status == 0)
-      let done = try await site.newestRun()
+      let done = try await newestDirectory(site, in: home + "/here")
       for name in [done, "zzzz"] {
         try FileManager.default.createDirectory(
           atPath: "\(home)/here/reprise/\(name)/local", withIntermediateDirectories: true)

@@ -156,7 +156,7 @@ struct OperatorTests {
           step one on all { run `echo x >> "$marks/one"` no rollback "a test" }
           step two on all { run `echo x >> "$marks/two"; exit 1` no rollback "a test" }
         """)
-      #expect(try await site.reprise("run", "work", crashAfter: 5).status == 128 + 9)
+      #expect(try await site.reprise("run", "work", crashAfter: 6).status == 128 + 9)
       let copy = "\(site.directory)/copy"
       try FileManager.default.copyItem(atPath: "\(site.directory)/state", toPath: copy)
       #expect(try await site.reprise("resume").status == 1)

@@ -57,7 +57,8 @@ struct StoredRunTests {
       ).text
       let id = try #require(events.firstMatch(of: #/"run":"([^"]+)"/#)).1
       let directory = try #require(events.matches(of: #/"directoryID":"([^"]+)"/#).last).1
-      runs.append((String(id), String(directory)))
+      let tag: String = events.firstMatch(of: #/"tag":"([^"]+)"/#).map { "-" + String($0.1) } ?? ""
+      runs.append((String(id) + tag, String(directory)))
     }
     return runs
   }

@@ -91,8 +91,9 @@ reprise_who_left_it() {
     _other=${_other%/path}
     if grep -qxF -- "$_now" "$_other/left" 2> /dev/null; then
       _other=${_other%/*}
-      if [ "${_other##*/}" = "$reprise_run" ]; then continue; fi
-      echo " by run ${_other##*/}"
+      if [ "${_other##*/}" = "$reprise_run${reprise_tag-}" ]; then continue; fi
+      _other=${_other##*/}
+      echo " by run ${_other%-*}"
       break
     fi
   done

@@ -472,7 +472,7 @@ reprise_sync() {
 # Sets _volumes to the directories that are mounted in a container, one per line. Empty on other hosts.
 reprise_list_volumes() {
   _volumes=
-  [ -n "${REPRISE_IN_CONTAINER-}" ] && [ -r /proc/self/mounts ] || return 0
+  [ -n "${reprise_in_container-}" ] && [ -r /proc/self/mounts ] || return 0
   while read -r _ _volume _; do
     case $_volume/ in // | /proc/* | /sys/* | /dev/*) continue ;; esac
     if [ -d "$_volume" ]; then _volumes=$_volumes$_volume$_newline; fi
@@ -485,15 +485,20 @@ reprise_is_sheltered() (
   [ -z "$_exposed" ] && [ "$_real" = "$1" ]
 )
 
-# Prints the backup directory of the volume that holds reprise_path, if there is one.
-reprise_volume_store() (
-  reprise_walk "$reprise_path" 2> /dev/null
+# Sets _real to the volume that holds the path $1, and fails if there is none.
+reprise_find_volume() {
+  reprise_walk "$1" 2> /dev/null
   reprise_list_volumes
   while [ -n "$_real" ]; do
-    case $_newline$_volumes in *"$_newline$_real$_newline"*) break ;; esac
+    case $_newline$_volumes in *"$_newline$_real$_newline"*) return 0 ;; esac
     _real=${_real%/*}
   done
-  if [ -n "$_real" ] && reprise_is_sheltered "$_real/.reprise-kept-$reprise_uid"; then
+  return 1
+}
+
+# Prints the backup directory of the volume that holds reprise_path, if there is one.
+reprise_volume_store() (
+  if reprise_find_volume "$reprise_path" && reprise_is_sheltered "$_real/.reprise-kept-$reprise_uid"; then
     printf '%s\n' "$_real/.reprise-kept-$reprise_uid"
   fi
 )
@@ -501,7 +506,7 @@ reprise_volume_store() (
 # Sets _store to this user's backup directory. Creates it if $1 is not empty.
 reprise_find_store() {
   # A volume outlives the container, and with it the home.
-  if [ -n "${REPRISE_IN_CONTAINER-}" ] && [ -n "${reprise_path-}" ]; then
+  if [ -n "${reprise_in_container-}" ] && [ -n "${reprise_path-}" ]; then
     _store=$(reprise_volume_store) || _store=
     if [ -n "$_store" ] && [ -n "${1-}" ]; then mkdir -m 0700 -- "$_store" 2> /dev/null || :; fi
     if reprise_is_own "$_store"; then return 0; fi
@@ -528,7 +533,7 @@ reprise_far_future() { echo "$(($(date +%Y) + 10))01010000"; }
 reprise_protect_store() {
   case ${_store-} in
     /var/tmp/* | /tmp/*)
-      find "$_store/$reprise_run" "$_store/$reprise_run.log" "$_store/owed" -type f \
+      find "$_store/$reprise_run${reprise_tag-}" "$_store/$reprise_run${reprise_tag-}.log" "$_store/owed" -type f \
         -exec touch -a -c -t "$(reprise_far_future)" {} + 2> /dev/null || :
       ;;
   esac
@@ -548,7 +553,7 @@ reprise_find_key() {
   reprise_each_store reprise_look_for_kept
   if [ -n "$_is_found" ]; then return 0; fi
   reprise_find_store "${2-}" 2> /dev/null || _store=/nonexistent
-  _kept=$_store/$reprise_run/$_key
+  _kept=$_store/$reprise_run${reprise_tag-}/$_key
   [ -n "${2-}" ] || return 0
   if [ -z "${is_stashing-}" ] && [ ! -d "$_kept" ]; then reprise_prefer_free_store; fi
   if reprise_make_kept; then return 0; fi
@@ -595,13 +600,13 @@ reprise_prefer_free_store() {
 }
 
 reprise_look_for_kept() {
-  _kept=$_store/$reprise_run/$_key
+  _kept=$_store/$reprise_run${reprise_tag-}/$_key
   if [ -s "$_kept/mark" ] && reprise_is_own "$_store"; then _is_found=yes; fi
 }
 
 reprise_make_kept() {
   [ "$_store" != /nonexistent ] || return 1
-  _kept=$_store/$reprise_run/$_key
+  _kept=$_store/$reprise_run${reprise_tag-}/$_key
   reprise_make_private "$_kept/$_inside" && printf '%s\n' "$reprise_mark" > "$_kept/mark" && return
   reprise_tidy_kept
   return 1
@@ -639,7 +644,7 @@ reprise_note_owed() {
     _number=$((_number + 1))
     reprise_find_note "$1" "$2"
     if [ -n "$2" ]; then
-      reprise_make_note "$_note.$_number.$reprise_run"
+      reprise_make_note "$_note.$_number.$reprise_run${reprise_tag-}"
       _unsynced=$_unsynced$_store/owed$_newline
     fi
     for _note in "$_note.$_number".* "$_their_home/owed/$_digest.$_number".* "$_their_spare/owed/$_digest.$_number".*; do
@@ -648,8 +653,11 @@ reprise_note_owed() {
       printf '%s\n' "$_note" >> "$_kept/owed"
       _unsynced=$_unsynced$_kept/owed$_newline$_kept$_newline
       case $2${_note##*.} in
-        changed* | "$reprise_run") ;;
-        *) echo "run ${_note##*.} changed it without applying it: applying it now" ;;
+        changed* | "$reprise_run${reprise_tag-}") ;;
+        *)
+          _debtor=${_note##*.}
+          echo "run ${_debtor%-*} changed it without applying it: applying it now"
+          ;;
       esac
     done
   done

@@ -1,7 +1,8 @@
 # The history of the files that a run writes: a record for each attempt that changes one. Needs files.sh and
 # inode.sh before it.
 #
-# In:  reprise_run    the run
+# In:  reprise_run    the run's id
+#      reprise_tag    follows the id in RUN, with its hyphen; unset in older runs
 #      reprise_key    unique to the task within the run, and a valid file name
 #      reprise_mark   names the run and the task, for `reprise stash`
 #
@@ -72,7 +73,7 @@ reprise_has_changed() {
 # Sets _history to the keys of the records of _path in _store, oldest first. If $1 is not empty, only to those after that key.
 reprise_read_history() {
   _history=
-  [ -f "$_store/$reprise_run.log" ] || return 0
+  [ -f "$_store/$reprise_run${reprise_tag-}.log" ] || return 0
   # shellcheck disable=SC2013 # a key is one word
   # A key appears again if its change was undone and repeated.
   for _entry in $(_line="${host-} ${_path##*"$_newline"}" LC_ALL=C awk -v first="$1" '
@@ -80,8 +81,8 @@ reprise_read_history() {
     END {
       if (first != "" && !(first in at)) exit
       for (n = at[first] + 1; n <= count; n++) if (at[keys[n]] == n) print keys[n]
-    }' "$_store/$reprise_run.log"); do
-    if reprise_has_line "$_store/$reprise_run/$_entry/path" "${_path##*"$_newline"}"; then
+    }' "$_store/$reprise_run${reprise_tag-}.log"); do
+    if reprise_has_line "$_store/$reprise_run${reprise_tag-}/$_entry/path" "${_path##*"$_newline"}"; then
       _history="$_history $_entry"
     fi
   done
@@ -192,4 +193,14 @@ reprise_lock_store() {
     exec 9< "$_store"
     flock 9 2> /dev/null || :
   fi
+}
+
+# In a replaced container: whether reprise_path is on a volume that has the task's records.
+reprise_survives() {
+  _store=$(reprise_volume_store)
+  reprise_is_own "$_store" || return 1
+  for _kept in "$_store/$reprise_run${reprise_tag-}"/*; do
+    if reprise_has_line "$_kept/mark" "$reprise_mark"; then return 0; fi
+  done
+  return 1
 }

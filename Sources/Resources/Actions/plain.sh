@@ -20,7 +20,7 @@ reprise_is_plain() {
   case $reprise_owner in :* | *: | *.*) return 1 ;; esac
   case $reprise_path in *"$_newline"* | */) return 1 ;; /[!/]*/*) ;; *) return 1 ;; esac
   _path=$reprise_path _file=$reprise_path _name=${reprise_path##*/} _directory=${reprise_path%/*}
-  _parent=$_directory _draft=./.reprise-$reprise_run-$reprise_key.new _before='' _seen=''
+  _parent=$_directory _draft=./.reprise-$reprise_run${reprise_tag-}-$reprise_key.new _before='' _seen=''
   cd -P -- "$_directory" 2> /dev/null && [ "$PWD" = "$_directory" ] && [ -O . ] && [ -r . ] && [ -w . ] || return 1
   if reprise_any_exists "$_draft" "${_draft%.new}" || ! reprise_has_gnu_tools; then return 1; fi
   set -- .

@@ -598,3 +598,8 @@ reprise_purge_one() {
 }
 
 reprise_purge_stash() { reprise_each reprise_locate reprise_purge_one; }
+
+# In a replaced container: exits with 1 unless the stash is still there, and its files came from a volume.
+reprise_survives_one() { { [ -f "$place/$number.from" ] && reprise_find_volume "$directory/."; } || exit 1; }
+
+reprise_stash_survives() { reprise_each reprise_locate reprise_survives_one; }

@@ -190,7 +190,7 @@ reprise_undo_entry() {
       ;;
     c)
       reprise_locate "$reprise_path"
-      if [ -d "$_file" ]; then (cd -P -- "$_file" && reprise_clear_closed ".reprise-$reprise_run-$reprise_key") || :; fi
+      if [ -d "$_file" ]; then (cd -P -- "$_file" && reprise_clear_closed ".reprise-$reprise_run${reprise_tag-}-$reprise_key") || :; fi
       ;;
   esac
 }

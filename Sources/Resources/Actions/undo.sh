@@ -11,8 +11,8 @@
 
 # Removes what an interrupted attempt left beside the file. A read-only directory must not fail the rollback.
 reprise_clear_leftovers() {
-  reprise_remove "$_file.$reprise_mark.part" "$_file.$reprise_mark.new" "$_parent/.reprise-$reprise_run-$reprise_key.new" 2> /dev/null || :
-  for _leftover in ".reprise-$_key" ".reprise-$reprise_run-$reprise_key"; do
+  reprise_remove "$_file.$reprise_mark.part" "$_file.$reprise_mark.new" "$_parent/.reprise-$reprise_run${reprise_tag-}-$reprise_key.new" 2> /dev/null || :
+  for _leftover in ".reprise-$_key" ".reprise-$reprise_run${reprise_tag-}-$reprise_key"; do
     if [ -d "$_parent/$_leftover" ]; then (cd -P -- "$_parent" && reprise_clear_closed "$_leftover") || :; fi
   done
 }

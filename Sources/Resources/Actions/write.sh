@@ -59,9 +59,9 @@ reprise_begin() {
     _attributes=${_attributes#"$_newline"}
   fi
   _attributes=${_attributes%% *}
-  reprise_remove "./.reprise-$reprise_run-$reprise_key.new"
-  reprise_clear_closed ".reprise-$reprise_run-$reprise_key"
-  reprise_enter_closed ".reprise-$reprise_run-$reprise_key"
+  reprise_remove "./.reprise-$reprise_run${reprise_tag-}-$reprise_key.new"
+  reprise_clear_closed ".reprise-$reprise_run${reprise_tag-}-$reprise_key"
+  reprise_enter_closed ".reprise-$reprise_run${reprise_tag-}-$reprise_key"
   reprise_leave_closed_at_exit
 }
 

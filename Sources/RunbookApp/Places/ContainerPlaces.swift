@@ -1,4 +1,5 @@
 import RunbookCore
+import RunbookReport
 import RunbookSystem
 import RunbookTransport
 
@@ -13,7 +14,7 @@ package enum ContainerPlaces {
     var known: [ContainerClient: HostPlace?] = places(among: earlier)
     var binding = binding
     for (position, host) in binding.hosts.enumerated() {
-      guard let client = host.containerClient.map(key) else { continue }
+      guard let client = host.containerClient.map(\.placeKey) else { continue }
       if known[client] == nil, client.machine == nil {
         let command = ContainerCommand(client)
         let answer = try? Program.run(
@@ -33,7 +34,7 @@ package enum ContainerPlaces {
     throws(CommandError)
   {
     func cluster(_ host: Host) -> ContainerClient? {
-      host.containerClient.map(key).map { client in
+      host.containerClient.map(\.placeKey).map { client in
         ContainerClient(
           client.program, options: client.options.filter { !$0.hasPrefix("--namespace=") },
           on: client.machine)
@@ -53,12 +54,17 @@ package enum ContainerPlaces {
     if clients.isEmpty { return binding }
     let transport = SessionTransport(access) { _ in }
     let places = await withTaskGroup(of: (ContainerClient, HostPlace?).self) { group in
-      for client in clients { group.addTask { (client, await transport.place(of: client)) } }
+      for client in clients { group.addTask { (client, try? await transport.place(of: client)) } }
       var places: [ContainerClient: HostPlace] = [:]
       for await (client, place) in group { places[client] = place }
       return places
     }
     await transport.shutDown()
+    for client in clients where places[client] == nil {
+      let name = Printable.text("\(client.program.rawValue) on \(client.machine?.name ?? "")")
+      Output.error.write(
+        "warning: \(name) has not said where it leads; a run keeps its first answer\n")
+    }
     var binding = binding
     for (position, host) in binding.hosts.enumerated() {
       if let place = host.containerClient.flatMap({ places[$0] }) {
@@ -74,21 +80,14 @@ package enum ContainerPlaces {
     var binding = binding
     for (position, host) in binding.hosts.enumerated() {
       if let client = host.containerClient {
-        binding.hosts[position].place = known[key(client)] ?? nil
+        binding.hosts[position].place = known[client.placeKey] ?? nil
       }
     }
     return binding
   }
 
   private static func places(among hosts: [Host]) -> [ContainerClient: HostPlace?] {
-    let pairs = hosts.compactMap { host in host.containerClient.map { (key($0), host.place) } }
+    let pairs = hosts.compactMap { host in host.containerClient.map { ($0.placeKey, host.place) } }
     return Dictionary(pairs) { first, _ in first }
-  }
-
-  /// The client without what has no bearing on its place.
-  private static func key(_ client: ContainerClient) -> ContainerClient {
-    let machine = client.machine.map { Host(name: "", address: $0.account) }
-    return ContainerClient(
-      client.program, options: client.options.filter { !$0.hasPrefix("--container=") }, on: machine)
   }
 }

@@ -59,18 +59,3 @@ enum MachinePlaces {
     [login.name, login.address, login.port?.description ?? "", login.proxy ?? ""]
   }
 }
-
-extension Host {
-  /// What SSH connects to: the host itself, or the machine that runs its container's client.
-  var sshLogin: Host? {
-    get { route == nil ? self : containerClient?.machine }
-    set {
-      if var client = containerClient {
-        client.machine = newValue
-        route = .container(client)
-      } else if let newValue {
-        self = newValue
-      }
-    }
-  }
-}

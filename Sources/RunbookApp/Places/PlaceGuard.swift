@@ -15,13 +15,13 @@ struct PlaceGuard: Transport {
   }
 
   private let transport: any Transport
+  /// The run's name on hosts.
+  private let run: String
   /// By the host's name.
   private let doubts: [String: Doubt]
 
   init(_ transport: any Transport, for state: RunState, _ access: HostAccess) async {
-    let reached = state.binding.hosts.filter {
-      !state.acceptsOtherMachines && state.hosts[.host($0.name)]?.directoryID != nil
-    }
+    let reached = state.binding.hosts.filter { state.hosts[.host($0.name)]?.directoryID != nil }
     let moved = await MachinePlaces.moved(among: reached, access)
     let places = Set(reached.compactMap { $0.sshLogin?.place })
     var doubts: [String: Doubt] = [:]
@@ -32,16 +32,27 @@ struct PlaceGuard: Transport {
           remedy: "point it back in your SSH configuration, or change its address in the inventory "
             + "and resume with --adopt")
         doubts[host.name] = Doubt(refusal: refusal, isCertain: places.contains(now))
-      } else if Self.isOnEnginesMachine(host), let origin = state.description?.machine,
-        origin != Person.current.machine
+      } else if Self.isOnEnginesMachine(host), let origin = state.hosts[.host(host.name)]?.machine,
+        origin != Person.current.machine, !state.owner.acceptsOtherMachines
       {
         let refusal = TransportError.refused(
           "this run worked on a container of \(origin), and the one here has nothing of it",
           remedy: "continue on \(origin)")
         doubts[host.name] = Doubt(refusal: refusal)
+      } else if let client = host.containerClient, host.place == nil,
+        state.hosts[.host(host.name)]?.isCleanedUp == true,
+        !state.owner.overrides.contains(.reinstalledHost)
+      {
+        // The driver expects a finished run's claims to be gone, so it would take any container of this name.
+        let refusal = TransportError.refused(
+          "it has nothing of this run, which did not record where \(client.program.rawValue) led",
+          remedy: "switch back to the context that the run used; only if this is that context, add"
+            + Safeguard.flag([.reinstalledHost]))
+        doubts[host.name] = Doubt(refusal: refusal)
       }
     }
     (self.transport, self.doubts) = (transport, doubts)
+    run = state.description?.nameOnHosts ?? ""
   }
 
   func connect(
@@ -49,7 +60,7 @@ struct PlaceGuard: Transport {
     receive: @escaping @Sendable (HostReport) -> Void
   ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts) {
     if let doubt = destination.host.flatMap({ doubts[$0.name] }) {
-      guard !doubt.isCertain, try await hasDirectory(of: handshake.run, at: destination) else {
+      guard !doubt.isCertain, try await hasDirectory(at: destination) else {
         throw doubt.refusal
       }
     }
@@ -70,7 +81,7 @@ struct PlaceGuard: Transport {
     return place.endpoint.hasPrefix("/") || place.endpoint.hasPrefix("unix:")
   }
 
-  private func hasDirectory(of run: String, at destination: Destination)
+  private func hasDirectory(at destination: Destination)
     async throws(TransportError) -> Bool
   {
     let clock = SystemClock()
@@ -88,7 +99,9 @@ struct PlaceGuard: Transport {
   }
 }
 
-extension RunState {
-  /// The operator has said that a name now means another machine. A host that was reinstalled keeps its address.
-  var acceptsOtherMachines: Bool { owner.overrides.contains(.replacedHost) }
+extension Owner {
+  /// `--ignore-drift` is given for other reasons, so it accepts only a machine that an adoption has shown.
+  var ignoresDrift: Bool { overrides.isSuperset(of: Safeguard.drift) }
+
+  fileprivate var acceptsOtherMachines: Bool { overrides.contains(.replacedHost) && !ignoresDrift }
 }

@@ -5,14 +5,12 @@ import RunbookSystem
 /// Records on this machine which runs have finally ended: a file `ended` in the run's local supervisor
 /// directory, even if the run had no local step. `reprise gc` removes it.
 ///
-/// This detects an old copy of the state directory that was restored after the run ended.
+/// This detects an old copy of the state directory that was restored after the run ended. Runs go by their `nameOnHosts`.
 enum EndedRuns {
   private static func directory(of run: String) -> String? {
     let home = Terminal.environment("HOME").map { $0 + "/.local/state" }
     return (Terminal.environment("XDG_STATE_HOME") ?? home).map { $0 + "/reprise/" + run }
   }
-
-  static func hasDirectory(of run: String) -> Bool { directory(of: run).map(TextFile.exists) ?? false }
 
   static func has(_ run: String, _ mark: String) -> Bool {
     guard let path = directory(of: run).map({ $0 + "/ended" }),

@@ -7,8 +7,10 @@ import RunbookSystem
 package enum ReplacedHosts {
   /// The names of the hosts that answer and have no state of the run. One that does not answer is left to the
   /// driver, which makes the same check when it connects.
-  package static func among(_ hosts: [Host], of run: String, _ access: HostAccess) async -> [String]
+  package static func among(_ hosts: [Host], of state: RunState, _ access: HostAccess) async
+    -> [String]
   {
+    let run = state.description?.nameOnHosts
     let transport = SessionTransport(access)
     let clock = SystemClock()
     let visit = "adopt-\(clock.now().milliseconds)-\(getpid())"

@@ -51,7 +51,7 @@ package struct RunSession {
       place: place, listedName: listedName == plan.name ? nil : listedName,
       startKey: key?.description)
     (description.environment, description.configuration) = (environment?.name, environment?.file ?? admission?.file)
-    description.provenance = provenance
+    (description.provenance, description.tag) = (provenance, RunID.newTag())
     var opening = RunOpening(
       beginning: description, plan: plan, binding: binding, isQueued: isQueued,
       overrides: overrides, previewed: previewed, by: opener(1, after: nil))
@@ -180,7 +180,7 @@ package struct RunSession {
     }
     var state = RunState(plan: stored.source.plan, binding: stored.source.binding)
     for fact in stored.facts { state.apply(fact) }
-    if !state.hadEnded, EndedRuns.has(run, state.endMark) {
+    if !state.hadEnded, EndedRuns.has(stored.source.description.nameOnHosts, state.endMark) {
       await journal.release()
       throw .outdated(run: run, detail: "this machine has recorded that it ended")
     }
@@ -277,7 +277,7 @@ package struct RunSession {
       observe(.notice($0))
     }
     journal.tell { observe(.notice($0)) }
-    let guarded = await PlaceGuard(transport, for: opening.state, hosts)
+    let guarded = await PlaceGuard(PlaceFinder(transport), for: opening.state, hosts)
     var options = options
     options.blackout = { [store] in await Obstacle.afterAnswer(in: $0, store) }
     let driver = RunDriver(
@@ -287,7 +287,7 @@ package struct RunSession {
       files: LocalFileReading(), options: options, commands: commands, observe: observe)
     let end = await driver.drive()
     if end == .ended(.succeeded) || end == .ended(.rolledBack) {
-      EndedRuns.add(run, await driver.state.endMark)
+      EndedRuns.add(opening.state.description?.nameOnHosts ?? run, await driver.state.endMark)
     }
     await transport.shutDown()
     await journal.release()

@@ -3,11 +3,11 @@ import RunbookEngine
 import RunbookStore
 
 extension RunStore {
-  /// An id that this state has never given out, and under which this machine keeps nothing for another state.
+  /// An id that this state has never given out.
   func unusedRunID() async throws(JournalError) -> String {
     for _ in 0..<64 {
       let id = try await newRunID()
-      if !EndedRuns.hasDirectory(of: id), try await archiveDirectory(of: id) == nil { return id }
+      if try await archiveDirectory(of: id) == nil { return id }
     }
     throw .other("no free run id")
   }

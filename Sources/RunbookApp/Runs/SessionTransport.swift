@@ -12,7 +12,7 @@ package struct SessionTransport: Transport {
   private let containers: SupervisedTransport
   private let containerDialer: ContainerDialer
   private let prompter: LoginPrompter?
-  private let notice: @Sendable (String) -> Void
+  let notice: @Sendable (String) -> Void
 
   /// - Parameters:
   ///   - secrets: variables of this process that local steps do not get.
@@ -37,10 +37,11 @@ package struct SessionTransport: Transport {
     self.notice = notice
   }
 
-  /// Our own variables to hide from local steps: the operator's credentials, and a state with a password.
+  /// Our own variables to hide from local steps: the operator's credentials, a state with a password, and the tag of
+  /// a run whose step has started this process.
   private static var ownSecrets: [String] {
     let state = Terminal.environment(StateLocation.stateVariable) ?? ""
-    return [Person.variable, SudoLogin.variable]
+    return [Person.variable, SudoLogin.variable, "reprise_tag"]
       + (StateLocation.shown(state) == state ? [] : [StateLocation.stateVariable])
   }
 
@@ -68,7 +69,9 @@ package struct SessionTransport: Transport {
     try await transport(to: host).bring(uploadData, to: host)
   }
 
-  func place(of client: ContainerClient) async -> HostPlace? { await containerDialer.place(of: client) }
+  func place(of client: ContainerClient) async throws(TransportError) -> HostPlace? {
+    try await containerDialer.place(of: client)
+  }
 
   package func shutDown() async {
     if let prompter { await blocking { prompter.close() } }

@@ -27,6 +27,8 @@ package enum Event: Hashable, Sendable {
   case locksTaken([String])
 
   // Hosts.
+  /// What these hosts' names mean from here on: that was unknown at the start, or an operator has changed it.
+  case placesResolved([PlacedHost])
   case hostGreeted(host: Target, bootID: String, directoryID: String, freeBytes: Int)
   /// The run's locks are held on that host too.
   case hostLocked(host: String)
@@ -155,6 +157,10 @@ package enum Event: Hashable, Sendable {
 /// The run's identity and settings, recorded in its first event.
 package struct RunDescription: Codable, Hashable, Sendable {
   package var id: String
+  /// A random word that tells the run from those with its id in other states and archives. Nil in older runs.
+  package var tag: String?
+  /// The name of all that the run keeps on a host: its directory, backups and stashes.
+  package var nameOnHosts: String { id + (tag.map { "-" + $0 } ?? "") }
   package var runbook: String
   package var title: String?
   package var `operator`: String
@@ -187,6 +193,8 @@ package struct RunDescription: Codable, Hashable, Sendable {
   package var configuration: String?
   /// That of the runbook in effect; nil if it is not in a git repository.
   package var provenance: Provenance?
+  /// The machine whose SSH configuration a `placesResolved` has recorded. Not stored: that event sets it.
+  package var resolvedOn: String?
   /// Set if this is only the record of a start that did not happen.
   package var notStarted: NotStarted?
 

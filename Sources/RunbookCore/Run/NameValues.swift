@@ -249,6 +249,8 @@ extension RunState {
       for name in undoing.unset where undoing.values[name] == nil { values[name] = nil }
     }
     values["reprise_run"] = description?.id
+    values["reprise_tag"] = description?.tag.map { "-" + $0 }
+    if isContainer(site(of: id)) { values["reprise_in_container"] = "yes" }
     values["reprise_started_by"] = description?.operator
     values["reprise_environment"] = description.map { $0.environment ?? "" }
     values["reprise_step"] = id.step

@@ -54,6 +54,10 @@ package struct RunState: Sendable {
       parts.hostLedger.greeted(
         host, bootID: bootID, directoryID: directoryID, freeBytes: freeBytes, from: owner.machine)
       if let host = host.name, hostsToLock.contains(host) { parts.lockLedger.willLock(host) }
+    case .placesResolved(let hosts):
+      parts.binding.place(hosts)
+      parts.hostIndex = HostIndex(binding, locks: plan.locks)
+      if hosts.contains(where: { $0.machine != nil }), case let machine = owner.machine { parts.description?.resolvedOn = machine }
     case .locksTaken(let names): parts.lockLedger.took(names)
     case .hostLocked(let host):
       parts.owner.apply(fact)

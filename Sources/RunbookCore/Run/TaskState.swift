@@ -186,7 +186,7 @@ package struct StreamState: Codable, Hashable, Sendable {
 package struct HostState: Codable, Hashable, Sendable {
   package var bootID: String?
   package var directoryID: String?
-  /// For the local host only: the machine's name. A later owner may run on another machine.
+  /// The machine from which it was last reached. A later owner may run on another.
   package var machine: String?
   /// The run has since reached a final outcome, and the host was told to remove the state directory.
   package var isCleanedUp = false

@@ -32,7 +32,7 @@ final class DownloadTracker {
     let script = builder.script(for: .builtIn("", library: library), id, step)
     let exchange = builder.exchange(key, [.action(script, timeout: nil)], id, step, attempt: 1)
     let destination = Result { () throws(TransportError) in try run.state.login(to: id.target) }
-    let name = "download-\(run.state.description?.id ?? "")-\(key)"
+    let name = "download-\(run.state.description?.nameOnHosts ?? "")-\(key)"
     let permit = UploadPermit()
     permits[key] = permit
     due.append { [context] in

@@ -138,11 +138,21 @@ final class HostConnections {
     let handshake = nextHandshake(host)
     let number = linkCount
     let destination = Result { () throws(TransportError) in try run.state.login(to: host) }
+    let changes = SurvivingChanges(on: host, in: run.state)
     return { [context] in
       do throws(TransportError) {
-        let made = try await context.transport.connect(to: destination.get(), handshake: handshake)
+        var made = try await context.transport.connect(to: destination.get(), handshake: handshake)
         {
           context.mailbox.put(.report(host: host, link: number, $0))
+        }
+        do throws(TransportError) {
+          if let changes {
+            made.facts.surviving = try await changes.tasks(
+              given: made.facts, context.transport, context.clock)
+          }
+        } catch {
+          await made.link.close()
+          throw error
         }
         return .connected(host: host, link: made.link, made.facts, number: number)
       } catch {
@@ -152,6 +162,11 @@ final class HostConnections {
   }
 
   func connected(_ host: Target, _ link: any HostLink, _ facts: HostFacts, number: Int) {
+    if let found = facts.place, let meant = row(of: host)?.place, found != meant {
+      // Another container of its client was reached meanwhile.
+      retiredLinks.append(link)
+      return notConnected(host, .unreachable("it was looked for in \(found)"))
+    }
     connecting[host] = nil
     hostsToMeet.remove(host)
     if Participation(of: host, in: run.state).isLeftBehind { return retiredLinks.append(link) }
@@ -175,10 +190,29 @@ final class HostConnections {
         .forgotten(run: run.state.description?.id ?? "", host: host.name ?? "this machine"),
         .forgotten(by: host))
     }
+    keepPlace(of: host, facts)
     run.record(
       .hostGreeted(
         host: host, bootID: facts.bootID, directoryID: facts.directoryID,
         freeBytes: facts.freeBytes))
+  }
+
+  private func row(of host: Target) -> Host? { host.name.flatMap { run.state.host(named: $0) } }
+
+  /// Gives the place where a container was found to all of its client's. If the run has worked there before, only its
+  /// own directory proves that this is the same place.
+  private func keepPlace(of host: Target, _ facts: HostFacts) {
+    guard let place = facts.place, let client = row(of: host)?.containerClient?.placeKey else {
+      return
+    }
+    let names = run.state.binding.hosts.filter {
+      $0.place == nil && $0.containerClient?.placeKey == client
+    }.map(\.name)
+    guard !names.isEmpty,
+      run.state.hosts[host]?.directoryID == facts.directoryID
+        || !names.contains(where: { isKnown(.host($0)) })
+    else { return }
+    run.record(.placesResolved(names.map { PlacedHost($0, container: place) }))
   }
 
   func notConnected(_ host: Target, _ error: TransportError) {
@@ -261,11 +295,12 @@ final class HostConnections {
       !isFirst || !run.state.owner.overrides.contains(.reinstalledHost)
     else { return false }
     if known.isReaddressed { return !run.state.owner.overrides.contains(.replacedHost) }
-    if isReplaceable(host) { return false }
+    if isReplaceable(host, facts) { return false }
     // A check or a rerun may settle that doubt, but brings back no earlier step.
     if run.state.isContainer(host),
       run.state.tasks.values.contains(where: {
         $0.hasSucceeded && run.state.site(of: $0.id) == host && run.state.hasChangedHost($0)
+          && !facts.surviving.contains($0.id)
       })
     {
       return true
@@ -279,14 +314,15 @@ final class HostConnections {
     }
   }
 
-  /// Whether it is a container that holds no change and no lock of the run. Without a place, a container of the same
+  /// Whether it is a container that has lost no change and no lock of the run. Without a place, a container of the same
   /// name could be in another daemon or cluster.
-  private func isReplaceable(_ host: Target) -> Bool {
+  private func isReplaceable(_ host: Target, _ facts: HostFacts) -> Bool {
     guard let name = host.name, run.state.host(named: name)?.containerPlace != nil,
       run.state.lockNames(on: name).isEmpty
     else { return false }
     return !run.state.tasks.values.contains {
       run.state.site(of: $0.id) == host && run.state.hasChangedHost($0) && !$0.isUndoneWell
+        && !facts.surviving.contains($0.id)
     }
   }
 
@@ -343,7 +379,7 @@ final class HostConnections {
   private func nextHandshake(_ host: Target) -> Handshake {
     linkCount += 1
     return Handshake(
-      run: run.state.description?.id ?? "", hostName: Handshake.directory(of: host),
+      run: run.state.description?.nameOnHosts ?? "", hostName: Handshake.directory(of: host),
       epoch: Handshake.epoch(owner: run.state.owner.epoch, link: linkCount),
       owner: "\(run.state.owner.epoch).\(ownerNonce)",
       endMark: run.state.hadEnded ? "" : run.state.endMark, outputLimit: context.options.outputLimit

@@ -249,7 +249,8 @@ final class UploadTracker {
     uploads[key] = upload
     let (permit, context) = (upload.permit, context)
     let uploadData = UploadData(
-      run: run.state.description?.id ?? "", hostName: Handshake.directory(of: id.target), key: key,
+      run: run.state.description?.nameOnHosts ?? "", hostName: Handshake.directory(of: id.target),
+      key: key,
       size: parcel.digest.size, read: parcel.read,
       progress: { count in
         context.observe(.bringing(id, count, of: parcel.digest.size))

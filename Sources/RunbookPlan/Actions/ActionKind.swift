@@ -120,6 +120,8 @@ package struct BuiltInRollback: Sendable {
   package var list: ActionProgram?
   /// Permanently deletes what `list` lists.
   package var purge: ActionProgram?
+  /// Succeeds in a replaced container whose volumes still have the change, and what `undo` needs.
+  package var survives: ActionProgram?
 }
 
 /// What the engine may do with an attempt whose outcome is in doubt.

@@ -28,7 +28,8 @@ struct DirectoryUploadAction: ActionKind {
   var rollback: BuiltInRollback? {
     BuiltInRollback(
       undo: call("reprise_undo_tree"), compare: call("reprise_compare_tree"),
-      ownChanges: .duringLaterTasksOnHost, recheck: call("reprise_compare_tree"))
+      ownChanges: .duringLaterTasksOnHost, recheck: call("reprise_compare_tree"),
+      survives: call("reprise_survives"))
   }
   var recovery: RecoveryRule { .undoableAtAnyPoint }
 

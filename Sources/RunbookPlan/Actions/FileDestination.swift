@@ -10,7 +10,8 @@ struct FileDestination: Sendable {
     undo: .builtIn("reprise_undo_write", library: library),
     compare: .builtIn("reprise_compare_write", library: library),
     ownChanges: .duringLaterTasksOnHost,
-    recheck: .builtIn("reprise_recheck_write", library: library))
+    recheck: .builtIn("reprise_recheck_write", library: library),
+    survives: .builtIn("reprise_survives", library: library))
   static let retryGuard: ActionProgram = .builtIn("reprise_recheck_retry", library: library)
 
   static func preview(of content: Action.Content) -> ActionProgram {

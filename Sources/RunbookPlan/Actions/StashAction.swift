@@ -30,7 +30,7 @@ struct StashAction: ActionKind {
     BuiltInRollback(
       undo: call("reprise_unstash"), compare: call("reprise_compare_stash"),
       ownChanges: .whileRunIsActive, list: call("reprise_list_stash"),
-      purge: call("reprise_purge_stash"))
+      purge: call("reprise_purge_stash"), survives: call("reprise_stash_survives"))
   }
   var recovery: RecoveryRule { .undoableAtAnyPoint }
 

@@ -14,7 +14,7 @@ package struct Host: Codable, Hashable, Sendable {
   package var sshOptions: [String]?
   /// Nil for SSH.
   package var route: HostRoute?
-  /// Nil in older and in queued runs, and if it could not be found out.
+  /// Nil until it has been found out.
   package var place: HostPlace?
 
   package init(

@@ -22,4 +22,26 @@ package struct HostPlace: Codable, Hashable, Sendable, CustomStringConvertible {
 extension Host {
   /// Where its container is looked up. Nil for other hosts, and if the client could not tell.
   package var containerPlace: HostPlace? { containerClient == nil ? nil : place }
+
+  /// What SSH connects to: the host itself, or the machine that runs its container's client.
+  package var sshLogin: Host? {
+    get { route == nil ? self : containerClient?.machine }
+    set {
+      if var client = containerClient {
+        client.machine = newValue
+        route = .container(client)
+      } else if let newValue {
+        self = newValue
+      }
+    }
+  }
+}
+
+extension ContainerClient {
+  /// The client without what has no bearing on its place.
+  package var placeKey: ContainerClient {
+    ContainerClient(
+      program, options: options.filter { !$0.hasPrefix("--container=") },
+      on: machine.map { Host(name: "", address: $0.account) })
+  }
 }

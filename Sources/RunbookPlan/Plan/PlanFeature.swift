@@ -11,6 +11,8 @@ package enum PlanFeature: String, Codable, Hashable, Sendable, CaseIterable {
   case stepSelections, hostRoutes
   /// Of a binding. An older version would look for its containers in the current daemon or cluster.
   case containerPlaces
+  /// Of a run. An older version would look for its claims and backups under its id alone.
+  case taggedNames
 }
 
 extension Binding {

@@ -372,7 +372,7 @@ package struct PlainLog: Sendable {
     case .exchangeEnded(let key, _, _):
       guard let told = toldSkips[key] else { return nil }
       return skipped(key, told.reason, atLeast: told.length, fact.time)
-    case .attemptStarted, .ownerLeft, .runEnded, .runCopied, .featureUsed, .taskEnded, .locksTaken, .hostLocked, .hostUnlocked,
+    case .attemptStarted, .ownerLeft, .runEnded, .runCopied, .featureUsed, .placesResolved, .taskEnded, .locksTaken, .hostLocked, .hostUnlocked,
       .hostLockRefused,
       .scopeEntered,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .secretsSealed, .outputReceived,

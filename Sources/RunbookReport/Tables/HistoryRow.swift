@@ -115,7 +115,7 @@ package struct HistoryRows {
     case .runEnded(let outcome, let hosts):
       isDriven = false
       add(time, .event, words.ended(outcome) + words.without(hosts))
-    case .featureUsed, .hostAwaited, .hostNoLongerAwaited: break
+    case .featureUsed, .placesResolved, .hostAwaited, .hostNoLongerAwaited: break
     case .runCopied(let place): add(time, .event, words("copied to \(place)", "copié vers \(place)"))
     case .hostAbandoned(let host, let by): abandon(host, by: by, at: time)
     case .stopRequested(let by):

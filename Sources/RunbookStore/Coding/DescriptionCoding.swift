@@ -9,6 +9,7 @@ extension RunDescription {
       connection: json("connection") ?? [], leavesNotes: json("leavesNotes") ?? false,
       startsInDirectory: json("startsInDirectory") ?? false, limit: json("limit") ?? [],
       place: json("place"), listedName: json("listedName"), startKey: json("startKey"))
+    tag = try json("tag")
     environment = try json("environment")
     configuration = try json("configuration")
     provenance = try Provenance(json)
@@ -40,7 +41,7 @@ extension JSONWriter {
       ("startsInDirectory", run.startsInDirectory ? true : nil), ("limit", run.limit.unlessEmpty),
       ("place", run.place), ("listedName", run.listedName), ("startKey", run.startKey))
     fields(
-      ("environment", run.environment), ("configuration", run.configuration),
+      ("environment", run.environment), ("configuration", run.configuration), ("tag", run.tag),
       ("notStarted", run.notStarted?.kind.rawValue), ("reason", run.notStarted?.reason),
       ("through", run.notStarted?.through?.milliseconds))
     fields(of: run.provenance)

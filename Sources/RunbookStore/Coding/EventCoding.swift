@@ -85,6 +85,7 @@ extension Event {
     case "stopRequested": self = try .stopRequested(by: json("by"))
     case "cancelRequested": self = try .cancelRequested(by: json("by"))
     case "closeRequested": self = try .closeRequested(by: json("by"))
+    case "placesResolved": self = try .placesResolved(json("places"))
     case "hostGreeted":
       self = try .hostGreeted(
         host: json("host"), bootID: json("bootID"), directoryID: json("directoryID"),
@@ -212,6 +213,7 @@ extension JSONWriter {
     case .stopRequested(let by): fields(("event", "stopRequested"), ("by", by))
     case .cancelRequested(let by): fields(("event", "cancelRequested"), ("by", by))
     case .closeRequested(let by): fields(("event", "closeRequested"), ("by", by))
+    case .placesResolved(let hosts): fields(("event", "placesResolved"), ("places", hosts))
     case .hostGreeted(let host, let bootID, let directoryID, let freeBytes):
       fields(
         ("event", "hostGreeted"), ("host", host), ("bootID", bootID), ("directoryID", directoryID),

@@ -3,6 +3,7 @@ import RunbookCore
 /// The command lines of a container's client. Each is one line, and the same in every login shell.
 package struct ContainerCommand {
   static let lostPlace: String = "the client leads to"
+  private static let surveyEnd: String = "SURVEYED"
 
   private let client: ContainerClient
 
@@ -48,7 +49,13 @@ package struct ContainerCommand {
     let lines = [#""" "PLACE=$p""#] + names.map { "\"\($0)=${\($0)-}\"" }
     let script =
       "p=$(\(ask(start(nil)))) && printf \"%s\\n\" " + lines.joined(separator: " ")
+      + "; echo " + Self.surveyEnd
     return "exec " + Self.line(["/bin/sh", "-c", script])
+  }
+
+  /// False if the survey was cut off.
+  func isWhole(_ output: [UInt8]) -> Bool {
+    String(decoding: output, as: UTF8.self).contains(Self.surveyEnd)
   }
 
   /// Nil if the client could not tell.

@@ -20,9 +20,8 @@ package struct ContainerDialer: Dialer {
     guard let host = destination.host, let client = host.containerClient else {
       preconditionFailure("asked to dial a host that is no container")
     }
-    // File actions read the variable (files.sh).
     let check =
-      #"export REPRISE_IN_CONTAINER=1;m=;for t in \#(Self.tools);do command -v $t >/dev/null||m="$m $t";done;[ -z "$m" ]&&exec "$@";echo "\#(Self.lackOfTools)$m""#
+      #"m=;for t in \#(Self.tools);do command -v $t >/dev/null||m="$m $t";done;[ -z "$m" ]&&exec "$@";echo "\#(Self.lackOfTools)$m""#
     let whole =
       ContainerCommand(client).exec(["/bin/sh", "-c", check, "sh"], in: host)
       + command.trimmingPrefix("exec")
@@ -35,15 +34,15 @@ package struct ContainerDialer: Dialer {
 
   package func shutDown() async {}
 
-  /// Where a client on another machine leads; nil if the machine or the client does not tell.
-  package func place(of client: ContainerClient) async -> HostPlace? {
+  /// Where a client leads; nil if it answers that it can't tell.
+  package func place(of client: ContainerClient) async throws(TransportError) -> HostPlace? {
     let command = ContainerCommand(client)
     let (events, sender) = AsyncStream.makeStream(
       of: ByteChannelEvent.self, bufferingPolicy: .bufferingOldest(1000))
-    guard let machine = client.machine,
-      let channel = try? await ssh.dial(
-        .remote(machine), command: command.survey, receive: { sender.yield($0) })
-    else { return nil }
+    let dialer: any Dialer = client.machine == nil ? local : ssh
+    let channel = try await dialer.dial(
+      client.machine.map(Destination.remote) ?? .local, command: command.survey,
+      receive: { sender.yield($0) })
     let timer = Task {
       try await Task.sleep(for: .seconds(Limits.connectSeconds))
       sender.finish()
@@ -55,9 +54,11 @@ package struct ContainerDialer: Dialer {
     var output: [UInt8] = []
     for await event in events where output.count < Limits.programOutputBytes {
       if case .output(let bytes) = event { output += bytes }
-      if case .closed = event { return command.place(in: output) }
+      guard case .closed = event else { continue }
+      if command.isWhole(output) { return command.place(in: output) }
+      break
     }
-    return nil
+    throw .unreachable("\(client.program.rawValue) has not said where it leads")
   }
 
   /// Tells what no retry can mend from a container that is not running yet.

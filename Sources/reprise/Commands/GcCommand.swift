@@ -45,7 +45,8 @@ struct GcCommand: Command {
   @MainActor func execute() async throws -> ExitStatus {
     let store = try await common.location.openStore()
     let all = try await store.runs(limit: .max)
-    let known = Dictionary(all.map { ($0.id, $0) }) { first, _ in first }
+    // By their names on hosts.
+    var known: [String: RunSummary] = [:]
     let patience = ProgressNotice()
     patience.begins("reading \(Words.count(all.count, "run"))")
     var bindings: [Binding] = []
@@ -57,6 +58,7 @@ struct GcCommand: Command {
       // Only an adoption adds users, and reading a whole run is costly.
       if own.count > 1 { users.formUnion(try await store.state(of: run.id).keepingUsers) }
       let source = try await store.source(of: run.id)
+      known[source.description.nameOnHosts] = run
       users.formUnion(RunState(plan: source.plan, binding: source.binding).keepingUsers)
       await SudoLogin.prepareVisit(source, asks: hosts.askSudoPassword)
     }
@@ -64,9 +66,9 @@ struct GcCommand: Command {
       hosts: try await reaching(all, store), common: common, purpose: "gc", patience: patience)
     var isTold = false
     let status = await visits.forEach(HostVisits.places(of: bindings)) {
-      (place, host) throws(TransportError) in
+      [stored = known] (place, host) throws(TransportError) in
       let found = try await RemoteState.directories(host)
-      let known = await asTheyAreNow(known, found.map(\.path), store)
+      let known = await asTheyAreNow(stored, found.map(\.path), store)
       let over = found.filter { known[$0.path].map { $0.isOver && $0.owner == nil } ?? false }
       let running: Set<String> = found.isEmpty ? [] : try await RemoteState.running(host)
       let (ended, busy) = (over.filter { !running.contains($0.path) }, over.filter { running.contains($0.path) })
@@ -94,7 +96,9 @@ struct GcCommand: Command {
     _ known: [String: RunSummary], _ runs: [String], _ store: any RunStore
   ) async -> [String: RunSummary] {
     var known = known
-    for run in Set(runs) where known[run] != nil { known[run] = try? await store.summary(of: run) }
+    for run in Set(runs) {
+      if let id = known[run]?.id { known[run] = try? await store.summary(of: id) }
+    }
     return known
   }
 

@@ -118,7 +118,7 @@ extension ResumeCommand {
     else { return review.problems }
     let state = review.offer.state
     let access = manner.knowing(state.description).hosts.access
-    return await ReplacedHosts.among(hosts, of: state.runID, access)
+    return await ReplacedHosts.among(hosts, of: state, access)
       .map(AdoptionProblem.hostReplaced)
   }
 }

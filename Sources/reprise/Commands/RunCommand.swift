@@ -111,9 +111,9 @@ struct RunCommand: Command {
         "This run works on \(Words.list(shared)), which stores its state. To keep the state elsewhere:  "
           + "reprise run \(loaded.plan.name) --state DIR\n")
     }
-    // A queued run reaches its hosts as its standby does.
+    // A standby that serves another place has its own way to the hosts.
     let session = try await RunSession.begin(
-      store, plan: plan, sources: loaded.texts, binding: queue ? binding : resolved,
+      store, plan: plan, sources: loaded.texts, binding: queue && place != nil ? binding : resolved,
       inventory: placed.inventory, limit: chosen.limit.words, connection: chosen.hosts.kept,
       place: place, isQueued: queue,
       listedName: placed.identity.name,

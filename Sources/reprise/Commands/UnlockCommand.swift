@@ -58,7 +58,10 @@ struct UnlockCommand: Command {
       (place, inquiry) throws(TransportError) in
       guard let host = place.host else { return }
       found += try await HostLock.all(of: holder, on: inquiry).map { (host, $0) }
-      if try await RemoteState.running(inquiry).contains(holder) { busy.append(host.name) }
+      let running = try await RemoteState.running(inquiry)
+      if running.contains(where: { $0 == holder || $0.hasPrefix(holder + "-") }) {
+        busy.append(host.name)
+      }
     }
     guard visited == .done else {
       return refuse(

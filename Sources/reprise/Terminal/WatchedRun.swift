@@ -59,7 +59,7 @@ import Synchronization
   func drive(_ manner: Manner) async throws -> ExitStatus {
     let manner = manner.knowing(session.opening.state.description)
     var session = session
-    try await session.checkAliases(manner.hosts.access, manner.commands)
+    try await session.settlePlaces(manner.hosts.access, manner.commands)
     do {
       for answer in manner.answers { try answer.check(against: session.opening.state) }
     } catch {
@@ -282,9 +282,12 @@ import Synchronization
       lines = ProposalText(state).lines(manner.commands) + text(.stopped(.waitingForPerson)).lines
     case .stopped(let reason): lines = text(.stopped(reason)).lines
     case .journalFailed(.forgotten(let run, let host)) where state.isContainer(.host(host)):
+      let offer: String =
+        state.host(named: host)?.place == nil
+        ? "If the context has changed, switch back and resume. Otherwise:  " : "To continue in it anyway:  "
       lines =
         [Line("\(host) has nothing left of run \(run). If the container was replaced, it lacks the steps so far.", .bad)]
-        + Line("To continue in it anyway:  ").ending(with: manner.commands.resume(run, Safeguard.flag([.reinstalledHost])))
+        + Line(offer).ending(with: manner.commands.resume(run, Safeguard.flag([.reinstalledHost])))
         + Line("Run \(run) stopped. To continue without it:  ").ending(with: manner.commands.resume(run, Commands.without([host])))
     case .journalFailed(let error):
       Output.error.write(

@@ -57,7 +57,7 @@ struct HostLedger: Codable, Sendable {
     var state = HostState()
     state.bootID = bootID
     state.directoryID = directoryID
-    if host == .local { state.machine = machine }
+    state.machine = machine
     state.freeBytes = freeBytes
     hosts[host] = state
   }
