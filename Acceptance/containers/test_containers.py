@@ -202,6 +202,18 @@ class Docker(AnyEngine, Inventoried):
             ["conf:old", "lines:old", "tree/a:old", "conf", "lines", "tree"],
         )
 
+    def test_a_stash_of_a_volume_leaves_its_backups(self):
+        self.start()
+        self.engine.remove(self.name)
+        self.engine.start(self.name, more=[f"--volume={self.name}:/srv/app"])
+        self.sh("umask 022; echo old >/srv/app/conf")
+        self.place.write("r", 'step a on boxes { write "/srv/app/conf" { content "new" } }')
+        self.place.write("clear", 'step a on boxes { stash "/srv/app/*" to "/aside" }')
+        self.place.reprise("run", "r")
+        self.place.reprise("run", "clear")
+        self.place.reprise("stash", "clear", "--purge", "--yes")
+        self.assertEqual(self.sh("find /srv/app -path '*/was/conf' -exec cat {} +"), "old\n")
+
     def replace_after(self, steps, status):
         self.start()
         self.recreate()

@@ -154,14 +154,14 @@ reprise_check() {
   fi
 }
 
-# Whether $1 must never be moved: an earlier step's stash, or a directory with the state of runs, which this
-# run needs. Sets stays in the second case.
+# Whether $1 must never be moved: an earlier step's stash, a volume's backups, or a directory with the state of runs,
+# which this run needs. Sets stays in the last case.
 reprise_stays() {
   case $own_state/ in
     "$1"/*) ;;
     *)
       case $1 in
-        */.reprise-stash) return 0 ;;
+        */.reprise-stash | "${1%/*}"/.reprise-kept-[0-9]*) return 0 ;;
         */.local) if [ ! -d "$1/state/reprise" ]; then return 1; fi ;;
         *) return 1 ;;
       esac
