@@ -275,6 +275,23 @@ class Aliases(TwoMachinesTest):
         self.point_at(self.second.port)
         (self.place.runbooks / "go").touch()
         self.assertEqual((engine.wait(90), self.precious.exists()), (69, True))
+        self.reprise("resume", "r", status=64)
+        self.assertTrue(self.precious.exists())
+
+    def test_nor_does_a_resume_after_another_host_was_down(self):
+        listing = json.loads((self.place.runbooks / "h.json").read_text())
+        listing["_meta"]["hostvars"]["down"] = {"ansible_host": "127.0.0.1", "ansible_port": 1}
+        listing["ungrouped"]["hosts"].insert(0, "down")
+        (self.place.runbooks / "h.json").write_text(json.dumps(listing))
+        self.place.write(
+            "r",
+            """hosts both where name != ""
+            rolling both by 1 { step s on both { run `rm ~/changed` rollback `:` } }""",
+        )
+        self.start("--reconnect-for=1s", status=69)
+        self.point_at(self.second.port)
+        self.assertIn("web now leads to", self.reprise("resume", "r", "--without=down", status=64))
+        self.assertTrue(self.precious.exists())
 
     def test_the_alias_of_a_jump_host_counts_too(self):
         def jump_through(machine):

@@ -2,6 +2,7 @@ import Glibc
 import RunbookCore
 import RunbookEngine
 import RunbookSystem
+import RunbookTransport
 
 /// Keeps a run off a machine or a container that only has the name of one of its hosts.
 ///
@@ -29,7 +30,7 @@ struct PlaceGuard: Transport {
       if let now = moved[host.name], let login = host.sshLogin, let meant = login.place {
         let refusal = TransportError.refused(
           "\(login.name) now leads to \(now), but this run worked on \(meant)",
-          remedy: "point it back in your SSH configuration, or change its address in the inventory "
+          remedy: "\(SSHPlaces.remedy), or change its address in the inventory "
             + "and resume with --adopt")
         doubts[host.name] = Doubt(refusal: refusal, isCertain: places.contains(now))
       } else if Self.isOnEnginesMachine(host), let origin = state.hosts[.host(host.name)]?.machine,

@@ -2,6 +2,7 @@ import RunbookCore
 import RunbookEngine
 import RunbookReport
 import RunbookSystem
+import RunbookTransport
 
 extension RunSession {
   /// Before a run continues: resolves the names that its start has left open, and compares the SSH aliases. A refusal
@@ -34,16 +35,18 @@ extension RunSession {
         && state.abandonedHosts[$0.name] == nil
     }
     let moved = await MachinePlaces.moved(among: hosts, access)
+    if moved.isEmpty { return }
+    let isRepair = await isRepaired(access)
     var accepted: [PlacedHost] = []
     for host in hosts {
       guard let now = moved[host.name], let login = host.sshLogin, let meant = login.place else {
         continue
       }
       let change = "\(login.name) now leads to \(now), but run \(run) was started for \(meant)"
-      guard isAccepted || mayBeRepaired(host) else {
+      guard isAccepted || isRepair else {
         throw .usage(
           change,
-          help: "point it back in your SSH configuration and resume, or start again:  "
+          help: "\(SSHPlaces.remedy) and resume, or start again:  "
             + commands.beginAnew(state))
       }
       Output.error.write("warning: \(Printable.text(change))\n")
@@ -60,11 +63,20 @@ extension RunSession {
     }
   }
 
-  /// If a host could not be reached, the configuration may have been wrong, also for those that were not tried.
-  private func mayBeRepaired(_ host: Host) -> Bool {
+  /// Whether a host that could not be reached in its place leads elsewhere now. Then the configuration was wrong, perhaps
+  /// also for the hosts that were not tried.
+  private func isRepaired(_ access: HostAccess) async -> Bool {
     let owner = before.owner
-    if case .hostUnreachable? = owner.stopReason { return true }
-    return owner.giveUpCauses[.host(host.name)] != nil || owner.awaited[.host(host.name)] != nil
+    let failed = before.binding.hosts.filter { host in
+      let target: Target = .host(host.name)
+      if case .givenUp(_, let remedy?)? = owner.connections[target],
+        remedy.hasPrefix(SSHPlaces.remedy)
+      {
+        return false
+      }
+      return owner.giveUpCauses[target] != nil || owner.awaited[target] != nil
+    }
+    return await !MachinePlaces.moved(among: failed, access).isEmpty
   }
 
   /// For a run that was queued, or stored by an older release, and has reached no host.

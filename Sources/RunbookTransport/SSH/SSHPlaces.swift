@@ -3,6 +3,9 @@ import RunbookSystem
 
 /// Finds the machine that the OpenSSH configuration means by a host, without contacting it.
 package struct SSHPlaces: Sendable {
+  /// Begins the remedy for a name that has moved. In the journal, it tells such a host from one that did not answer.
+  package static let remedy: String = "point it back in your SSH configuration"
+
   /// A configuration may make a jump host its own jump host.
   private static let mostJumps: Int = 4
 

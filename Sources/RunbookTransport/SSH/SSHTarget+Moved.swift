@@ -24,7 +24,7 @@ extension SSHTarget {
     if now.way == way { return }
     throw .refused(
       "the SSH configuration of \(host.name) has changed since it led to \(address) port \(port)",
-      remedy: "point it back")
+      remedy: SSHPlaces.remedy)
   }
 
   private var way: [String?] {
