@@ -58,6 +58,14 @@ class LaterRuns(ServedTest):
         self.assertIn(hotfix, refusal)
         self.assertEqual(self.current(), "9")
 
+    def test_runs_that_act_in_the_order_of_their_starts_need_no_consent(self):
+        self.place.write("work", 'input v: int step go { confirm "Go?" }' + self.writing())
+        for version in (1, 2):
+            self.place.reprise("run", "work", f"--input=v={version}", status=75)
+        for run in reversed(self.place.runs()):
+            self.place.reprise("resume", run["run"], "--approve=go")
+        self.assertEqual(self.current(), "2")
+
     def test_work_that_was_undone_does_not_count(self):
         old, new = self.overtake(LOCK + SWITCH)
         self.place.reprise("rollback", new)

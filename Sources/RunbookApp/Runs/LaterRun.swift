@@ -21,9 +21,7 @@ package struct LaterRun: Sendable {
     // Consent to resume or rewind the run is no consent to roll it back.
     let isUnderway = forRewind ? old.corrections.rewind != nil : old.rollbacks[Instance("")] != nil
     let overridden = isUnderway ? old.laterRunsConsent.toUndo : nil
-    return try await all(meeting: own, of: old, since: max(first, overridden ?? first), in: store) {
-      _ in true
-    }
+    return try await all(meeting: own, of: old, in: store) { _ in max(first, overridden ?? first) }
   }
 
   /// The runs that have acted since a stopped one began, and whose work it could overwrite if it went on. A one-off
@@ -43,12 +41,17 @@ package struct LaterRun: Sendable {
       consent.leftQueueAt, old.plan.yields ? own.first : nil, anew ? nil : consent.toGoOn,
     ]
     let since = passed.compactMap(\.self).max() ?? started
-    return try await all(meeting: own, of: old, since: since, in: store) { !$0.isOneOff }
+    return try await all(meeting: own, of: old, in: store) { run in
+      if run.isOneOff { return nil }
+      // What an older run did before this one's first change is not later work in any sense.
+      return run.started > started ? since : own.first.map { max($0, since) }
+    }
   }
 
+  /// - Parameter start: from when a run's work counts; nil if none of it does.
   @MainActor private static func all(
-    meeting own: Changes, of old: RunState, since: Timestamp, in store: any RunStore,
-    where counts: (RunSummary) -> Bool
+    meeting own: Changes, of old: RunState, in store: any RunStore,
+    since start: (RunSummary) -> Timestamp?
   ) async throws(JournalError) -> [LaterRun] {
     let locks = Set(old.lockNamesOfPlan + old.lockNames)
     guard !locks.isEmpty || !own.files.isEmpty else { return [] }
@@ -56,8 +59,8 @@ package struct LaterRun: Sendable {
     let ownPlaces = Whereabouts.Index(own.files.keys)
     let ownHosts = Whereabouts.Index(of: old.binding.hosts + (old.binding.outside ?? []))
     var found: [LaterRun] = []
-    for run in try await store.runs(limit: Int(Int32.max))
-    where run.id != old.runID && run.lastEvent >= since && counts(run) {
+    for run in try await store.runs(limit: Int(Int32.max)) where run.id != old.runID {
+      guard let since = start(run), run.lastEvent >= since else { continue }
       if found.count == Limits.laterRuns { break }
       guard !run.needsNewerVersion else {
         if run.identity == old.identity {
