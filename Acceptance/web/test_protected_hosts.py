@@ -72,6 +72,18 @@ class ProtectedHosts(HostsTest):
         self.plain("--inventory=staging.csv")
         self.assertEqual(self.acted(), ["staging-1 test"])
 
+    def test_an_unreadable_inventory_opens_nothing_in_a_new_state(self):
+        self.place.write("work", HOSTS + ASK)
+        self.configure("inventory = typo.csv", "inventory = staging.csv")
+        self.plain(status=75)
+        self.configure(f"inventory = typo.csv\n{FROZEN}", "inventory = staging.csv")
+        self.assertIn("typo.csv", self.plain("--yes", "--state=new", status=76))
+        self.plain("--yes", status=76)
+        self.place.reprise("resume", "work", "--yes", status=76)
+        self.assertEqual(self.acted(), [])
+        self.plain("--yes", "--environment=staging")
+        self.plain("--yes", "--override=freeze")
+
     def test_without_an_inventory_it_has_the_hosts_of_its_runs(self):
         place = self.place
         self.run_in("prod", "work")

@@ -20,6 +20,8 @@ package struct Admission: Sendable {
   private var overlaps: [Overlap] = []
   /// The environments whose inventory is missing or can't be read, unless they are known to overlap.
   private var unlisted: [Environment] = []
+  /// Those of them that have an inventory, and no run to stand in for it. Any host may be theirs.
+  private var unknown: [Environment] = []
   private var hasRecalled: Bool = false
 
   /// For a new run, or its preview.
@@ -65,6 +67,7 @@ package struct Admission: Sendable {
     for other in others {
       guard let hosts = reach.shared(with: other, runsPrograms: runsAnsible) else {
         unlisted.append(other)
+        if other.inventory != nil { unknown.append(other) }
         continue
       }
       if !hosts.isEmpty { overlaps.append((other, hosts)) }
@@ -84,6 +87,7 @@ package struct Admission: Sendable {
     (result.unlisted, result.hasRecalled) = ([], true)
     for other in unlisted {
       let recent = await other.recentHosts(in: store)
+      if !recent.isEmpty { result.unknown.removeAll { $0.name == other.name } }
       let hosts = await blocking { footprint.shared(among: recent, runsPrograms: runsPrograms) }
       if hosts.isEmpty {
         result.unlisted.append(other)
@@ -95,17 +99,20 @@ package struct Admission: Sendable {
   }
 
   /// The configuration that a later owner of the run has to read, if any.
-  var file: String? { own == nil && overlaps.isEmpty ? nil : configuration?.path }
+  var file: String? {
+    own == nil && overlaps.isEmpty && unknown.isEmpty ? nil : configuration?.path
+  }
 
   /// Nil if work may start now.
   package func blackout(overriding overrides: Set<Safeguard> = []) -> Blackout? {
     let now = SystemClock.wall
     var all: [Blackout] = [own?.blackout(at: now, overriding: overrides)].compactMap(\.self)
-    for overlap in overlaps {
-      guard let closed = overlap.environment.blackout(at: now, overriding: overrides) else {
-        continue
-      }
-      let why = Self.words(overlap.hosts, of: overlap.environment)
+    let reached: [(Environment, String)] = overlaps.map { ($0, Self.words($1, of: $0)) }
+    let possible: [(Environment, String)] = unknown.map {
+      ($0, "the inventory of \($0.name), \($0.inventory ?? ""), can't be read")
+    }
+    for (other, why) in reached + possible {
+      guard let closed = other.blackout(at: now, overriding: overrides) else { continue }
       all.append(Blackout(safeguards: closed.safeguards, reason: "\(why), and \(closed.reason)"))
     }
     if all.count < 2 { return all.first }
