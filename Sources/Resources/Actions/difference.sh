@@ -57,7 +57,8 @@ reprise_foresee_apply() {
   reprise_find_note "$reprise_path"
   set -- "$_note".*
   if [ ! -e "$1" ]; then exit 0; fi
-  echo "\\ Up to date, but run ${1##*.} changed it without applying it: the next run applies it."
+  _debtor=${1##*.}
+  echo "\\ Up to date, but run ${_debtor%-*} changed it without applying it: the next run applies it."
   exit 1
 }
 
