@@ -27,12 +27,10 @@ struct ParallelBatches {
     window.underway = []
     for position in begun { advance(position, &pass) }
     let iterations: [Iteration] = pass.state.iterations[loop.instance] ?? []
-    let places: Int =
-      pass.state.counts([width], of: iterations.count, environment: loop.loop.environment).first
-      ?? 1
+    let places: Int = places(in: pass.state)
     // The first this many batches underway are known not to be failing.
     var sound: Int = 0
-    while isFree, window.underway.count < max(1, places), let position = window.waiting.first {
+    while isFree, window.underway.count < places, let position = window.waiting.first {
       sound += window.underway[sound...].prefix { !isFailing($0, pass.state) }.count
       if window.hasFailure || sound < window.underway.count, exceedsThreshold(&pass) { break }
       if pass.endsTurnEarly() {
@@ -61,9 +59,18 @@ struct ParallelBatches {
     return window.hasFailure ? .failed : .ended
   }
 
-  /// Finds out where the batches stand. One that a resume retries waits for a place, like a new one.
+  private func places(in state: RunState) -> Int {
+    let count: Int = state.iterations[loop.instance]?.count ?? 0
+    return max(1, state.counts([width], of: count, environment: loop.loop.environment).first ?? 1)
+  }
+
+  /// Finds out where the batches stand. One that a resume retries waits for a place, like a new one. So do finished
+  /// ones to which a correction has added steps.
   private func survey(_ pass: inout SchedulingPass, _ body: LoopScheduler.Body) -> Window {
     var window: Window = Window()
+    var free: Int = places(in: pass.state)
+    var resting: [(position: Int, lastAttempt: Int)] = []
+    let owed: Set<TaskID> = Set(pass.state.owedAtEnd)
     for (position, iteration) in (pass.state.iterations[loop.instance] ?? []).enumerated() {
       let scope: Instance = loop.instance.iteration(at: position)
       if Participation(of: iteration, batch: scope.batch, rolling: loop.node.id, in: &pass.state)
@@ -73,18 +80,30 @@ struct ParallelBatches {
       }
       switch body(scope, false, &pass) {
       case .ended: break
-      case .active, .failed: window.underway.append(position)
+      case .failed: window.underway.append(position)
+      case .active:
+        window.underway.append(position)
+        free -= 1
       case .idle:
         let hasBegun: Bool = loop.node.children.contains {
           pass.state.hasBegun($0, batch: scope.batch)
         }
-        if hasBegun, !loop.hasFailed(scope, pass.state) {
-          window.underway.append(position)
-        } else {
+        let tasks: [TaskState] = pass.state.tasks(in: loop.node.id, scope).compactMap {
+          pass.state.tasks[$0]
+        }
+        if !hasBegun || loop.hasFailed(scope, pass.state) {
           window.waiting.append(position)
+        } else if tasks.contains(where: { $0.outcome == nil || owed.contains($0.id) }) {
+          window.underway.append(position)
+          free -= 1
+        } else {
+          resting.append((position, tasks.compactMap(\.attempts.last?.ordinal).max() ?? 0))
         }
       }
     }
+    let latest: [Int] = resting.sorted { $0.lastAttempt > $1.lastAttempt }.map(\.position)
+    window.underway = (window.underway + latest.prefix(max(0, free))).sorted()
+    window.waiting = (window.waiting + latest.dropFirst(max(0, free))).sorted()[...]
     return window
   }
 

@@ -77,7 +77,7 @@ struct Reinstatement {
   {
     let held = pass.state.reinstated.filter { undoing.covers($0, in: pass.state) }
     for group in Self.inOrder(held, pass.state.index).reversed()
-    where !Self.surrounds(group[0].instance, anyOf: queue, pass.state) {
+    where !Self.isNeeded(group, by: queue, pass.state) {
       let begun = group.filter {
         pass.state.tasks[$0].map { $0.phase != .toCome && $0.undo == .none } == true
       }
@@ -111,13 +111,30 @@ struct Reinstatement {
       })
   }
 
-  private static func surrounds(
-    _ change: Instance, anyOf queue: ArraySlice<[UndoTurn]>, _ state: RunState
+  /// A temporary change is held from the first turn inside it to the last. In between it is lifted only where the
+  /// run had lifted it, as before a correction added steps to finished batches.
+  private static func isNeeded(
+    _ group: [TaskID], by queue: ArraySlice<[UndoTurn]>, _ state: RunState
   ) -> Bool {
-    queue.joined().contains { turn in
+    let change = group[0].instance
+    func isLeft(_ turn: UndoTurn) -> Bool {
       state.index.isMade(turn.task.instance, inside: change)
         && state.tasks[turn.task]?.isUndoneWell != true
     }
+    func ordinals(_ ids: [TaskID], _ purpose: Attempt.Purpose) -> [Int] {
+      ids.flatMap { state.tasks[$0]?.attempts ?? [] }
+        .filter { state.attempts[$0]?.attempt.purpose == purpose }.compactMap(\.ordinal)
+    }
+    if queue.first?.contains(where: isLeft) == true { return true }
+    let left = queue.joined().filter(isLeft).map(\.task)
+    if left.isEmpty { return false }
+    let undone = state.tasks(inBatch: change.batch).filter {
+      state.index.isMade($0.instance, inside: change) && state.tasks[$0]?.isUndoneWell == true
+        && state.index.step($0.step)?.isUndoneAtEnd != true
+    }
+    guard let last = ordinals(left, .forward).max(), let first = ordinals(undone, .forward).min()
+    else { return true }
+    return !ordinals(group, .rollback).contains { last < $0 && $0 < first }
   }
 
   /// The tasks of each step together, in the order of the runbook.
