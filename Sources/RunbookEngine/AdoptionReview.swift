@@ -231,7 +231,8 @@ package struct AdoptionReview: Sendable {
       case .free:
         if task.isUndoneWell { used.formUnion(accepted.filter { $0.fits(task.id) }) }
         if case .failed(.check)? = task.outcome, isEdited, changesOnlyChecks, !startsAgain(task.id),
-          ByHand.hasActed(task.id, in: state), state.index.step(step)?.changesHost == true
+          ByHand.hasActed(task.id, in: state), state.index.step(step)?.changesHost == true,
+          !Participation(of: task.id, in: state).isGone
         {
           retriedChecks.append(renamed)
         }

@@ -117,7 +117,8 @@ extension RunState {
   /// Whether all that has failed lacks a value which was lost with its host. A plain resume can't change that.
   package var lacksOnlyLostValues: Bool {
     guard hasLostHosts || binding.lost != nil else { return false }
-    let failed = reopenable.compactMap { tasks[$0] }
+    let retried = scopesToReopen.flatMap { ScopeReopening($0, in: self).tasks }
+    let failed = (reopenable + retried).compactMap { tasks[$0] }.filter(\.hasFailed)
     return !failed.isEmpty
       && failed.allSatisfy { task in
         guard case .failed(.output(let name, _))? = task.outcome,

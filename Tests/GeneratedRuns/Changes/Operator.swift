@@ -171,7 +171,9 @@ struct Operator {
         command.verb = .rollback
       }
       try await perform(command)
-      idleCommands = progress == before ? idleCommands + 1 : 0
+      // An item that is tried again starts scripts, but a lost value stops it in the same place.
+      let isFutile = try await venue.state().lacksOnlyLostValues
+      idleCommands = progress == before || isFutile ? idleCommands + 1 : 0
       if idleCommands > 3 { break }
     }
     if !isOver { auditor.report(.endless, "the last command: \(last)") }
