@@ -62,7 +62,7 @@ class Operator:
         if doubt := re.search(r"\): fails\n +decide +(reprise .*?) +start it again", screen):
             return doubt[1]
         offers = re.findall(r"(?m)(?:^|:) +((?:reprise|patronictl) .*)$", screen)
-        offers = [command for command in offers if "--adopt" not in command]
+        offers = [command for command in offers if not re.search("--adopt|--rewind", command)]
         assert all("--state" in c for c in offers if c.startswith("reprise resume")), screen
         if "If pg1 is lost for good" in screen:
             assert len({c for c in offers if "--without" in c}) == 1, screen

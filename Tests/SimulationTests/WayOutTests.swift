@@ -47,6 +47,21 @@ struct WayOutTests {
     )
   }
 
+  @Test(arguments: [
+    "phase try { on failure rollback step b { run `b` rollback `-b` } }",
+    "first of { phase try { step b { run `b` rollback `-b` } } phase other { step c { check `c` } } }",
+  ])
+  func aPhaseThatWasRolledBackCanBeTriedAgain(block: String) async throws {
+    let run = try await failed(
+      "step a { run `a` rollback `-a` } " + block, by: "b@local", "c@local")
+    #expect(await run.situation.next.all.contains(.rewind(to: "try")))
+    world.fail()
+    let actions = try await world.actions { () async throws in
+      #expect(try await run.resume(run.correction(nil, to: "try")) == .ended(.succeeded))
+    }
+    #expect(actions == ["b@local"])
+  }
+
   @Test func aFailedRequirementCannotBeAccepted() async throws {
     let run = try await failed(
       "step a { require `permit` run `a` rollback `-a` }", by: "permit@local")

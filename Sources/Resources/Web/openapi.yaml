@@ -741,6 +741,10 @@ components:
               type: array
               description: Tasks and skipped steps that a successful run has kept from before a correction
               items: {$ref: "#/components/schemas/Task"}
+            undoneAcrossVersions:
+              type: array
+              description: Tasks whose rollback has applied a correction to changes kept from before it
+              items: {$ref: "#/components/schemas/Task"}
             leftHalfDone:
               type: array
               description: Tasks of a successful run that were skipped or removed after their action had run without success

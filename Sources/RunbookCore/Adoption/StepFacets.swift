@@ -214,7 +214,7 @@ struct StepFacets {
     switch meaning {
     case .literal(let value): return value.environmentText
     case .input(let input): return binding.inputs[input]?.environmentText ?? ""
-    case .group(let group): return text(of: group)
+    case .group(let group): return text(of: group) + (binding.lost?[group].map { ", outside the limit: " + $0.joined(separator: " ") } ?? "")
     case .output(let output): return "output " + output.name
     case .item(let variable): return "item " + variable
     case .joined(let pieces): return pieces.map { text(of: $0) }.joined()

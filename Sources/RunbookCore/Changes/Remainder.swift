@@ -11,6 +11,8 @@ package struct Remainder: Codable, Hashable, Sendable {
     case keptAsChanged
     /// The files are restored, but the `apply` with this first line no longer follows the step.
     case notApplied(String)
+    /// An operator has accepted the rollback in doubt, and nobody knows if the `apply` with this first line ran.
+    case perhapsNotApplied(String)
     /// A rewind could not undo the task, for this reason.
     case beforeRewind(String)
   }
@@ -25,7 +27,7 @@ package struct Remainder: Codable, Hashable, Sendable {
   package var attempt: AttemptKey? {
     switch cause {
     case .admitted(let key), .failedToo(let key): key
-    case .lacksOutput, .keptAsChanged, .notApplied, .beforeRewind: nil
+    case .lacksOutput, .keptAsChanged, .notApplied, .perhapsNotApplied, .beforeRewind: nil
     }
   }
 
@@ -43,6 +45,11 @@ package struct Remainder: Codable, Hashable, Sendable {
   static func causes(of id: TaskID, endingAs outcome: TaskOutcome, in state: RunState) -> [Cause] {
     guard outcome.isGood, let task = state.tasks[id] else { return [] }
     var causes: [Cause] = task.undo == .inDoubt(.changed) ? [.keptAsChanged] : []
+    if case .accepted = outcome, causes.isEmpty, task.undo != .inDoubt(.valueLost),
+      let apply = state.step(of: id, .rollback)?.apply
+    {
+      causes.append(.perhapsNotApplied(apply.firstLine))
+    }
     if outcome == .partlyUndone, task.undo != .none, let key = task.attempts.last {
       causes.append(state.attempts[key]?.end?.status == status ? .admitted(key) : .failedToo(key))
     }

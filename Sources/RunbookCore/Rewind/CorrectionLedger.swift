@@ -17,18 +17,27 @@ package struct CorrectionLedger: Codable, Sendable {
   /// Results and decided conditions from before a correction, which the run has kept.
   package private(set) var outdatedTasks: Set<TaskID> = []
   package private(set) var outdatedDecisions: Set<Instance> = []
-
-  package var outdatedPlaces: [Instance] { outdatedTasks.map(\.instance) + outdatedDecisions }
+  /// Those of the tasks that were in flight. What they bring back predates the correction too.
+  private var overtaken: Set<TaskID> = []
+  package private(set) var mixed: MixedRollbacks = .init()
 
   /// The undoing is over, and the run waits for the owner that adopts the edit.
   package var awaitsAdoption: Bool { rewind == nil && pendingAdoption != nil }
 
-  mutating func apply(_ event: Event) {
+  mutating func apply(_ event: Event, in index: PlanIndex) {
+    mixed.apply(event)
     switch event {
     case .rewindStarted(let rewind):
       (self.rewind, pendingAdoption) = (rewind, rewind.adoption)
       self.rewind?.adoption = nil
     case .rollbackStarted(Instance("")): (rewind, pendingAdoption) = (nil, nil)
+    case .rollbackStarted(let scope):
+      // An alternative may have failed only because of what it had kept.
+      guard index.node(named: scope.path).map(index.isAlternative) == true,
+        outdatedTasks.contains(where: { index.encloses(scope, $0.instance) })
+      else { break }
+      outdatedDecisions.insert(scope)
+    case .attemptStarted(let id, _): if !overtaken.isEmpty { overtaken.remove(id) }
     case .adopted: pendingAdoption = nil
     case .checksRetried(let id, _): unproven.remove(id)
     case .rollbackTaskEnded(let id, .done), .rollbackTaskEnded(let id, .doneByCheck):
@@ -40,12 +49,26 @@ package struct CorrectionLedger: Codable, Sendable {
     }
   }
 
-  /// Nothing of the task is from before a correction any more.
-  mutating func update(_ id: TaskID) { if !outdatedTasks.isEmpty { outdatedTasks.remove(id) } }
+  /// The task has ended without an action.
+  mutating func noteReading(by id: TaskID) { if !overtaken.contains(id) { update(id) } }
 
-  mutating func keep(_ tasks: [TaskID], decisions: Set<Instance>) {
-    outdatedTasks.formUnion(tasks)
-    outdatedDecisions.formUnion(decisions)
+  /// Nothing of the task is from before a correction any more.
+  private mutating func update(_ id: TaskID) {
+    if !outdatedTasks.isEmpty { outdatedTasks.remove(id) }
+  }
+
+  /// Notes the decisions of a stretch, and its tasks whose result or effect stands or is on its way.
+  func keeping(_ stretch: Stretch, of state: RunState) -> CorrectionLedger {
+    let tasks = stretch.tasks(in: state).filter { task in
+      guard let step = state.index.step(task.id.step), !task.isUndoneWell else { return false }
+      return task.phase == .inFlight || step.changesHost && task.isTouched
+        || task.hasSucceeded && step.rollbackBlock == nil
+    }
+    var ledger = self
+    ledger.outdatedTasks.formUnion(tasks.map(\.id))
+    ledger.overtaken.formUnion(tasks.filter { $0.phase == .inFlight }.map(\.id))
+    ledger.outdatedDecisions.formUnion(stretch.decisions(in: state))
+    return ledger
   }
 
   /// Called before the state takes the adoption.
@@ -61,6 +84,7 @@ package struct CorrectionLedger: Codable, Sendable {
           && old.action?.source != final.step(path)?.action?.source
     }.map(\.path)
     var ledger = self
+    ledger.mixed.adopt(adoption, in: state)
     ledger.rewritten.formUnion(
       state.tasks { steps.contains($0.id.step) && $0.isTouched && !$0.isUndoneWell }.map(\.id))
     return ledger
@@ -69,6 +93,7 @@ package struct CorrectionLedger: Codable, Sendable {
   mutating func forget(_ past: Forgetting) {
     formerSites.merge(past.sites) { $1 }
     rewritten.subtract(past.attempts.keys)
+    mixed.forget(Set(past.attempts.keys))
     unproven = unproven.subtracting(past.attempts.keys).union(past.unproven)
     outdatedTasks = outdatedTasks.subtracting(past.attempts.keys).union(past.kept)
     outdatedDecisions.subtract(past.places)
@@ -81,6 +106,8 @@ package struct CorrectionLedger: Codable, Sendable {
     outdatedTasks = Set(outdatedTasks.map { new($0) })
     rewritten = Set(rewritten.map { new($0) })
     unproven = Set(unproven.map { new($0) })
+    overtaken = Set(overtaken.map { new($0) })
+    mixed.rename(new)
     outdatedDecisions = Set(outdatedDecisions.map { Instance(new($0.path), batch: $0.batch) })
     earlierAttempts = Dictionary(earlierAttempts.map { (new($0), $1) }, uniquingKeysWith: +)
   }
@@ -92,13 +119,13 @@ extension CorrectionLedger {
     rewind.map { Stretch(from: $0.places, in: index) }
   }
 
-  /// The tasks of a stretch whose result or effect stands.
-  static func results(in stretch: Stretch, of state: RunState) -> [TaskID] {
-    stretch.tasks(in: state).filter { task in
-      guard let step = state.index.step(task.id.step), !task.isUndoneWell else { return false }
-      return step.changesHost && (task.isTouched || state.mayBeActing(task))
-        || task.hasSucceeded && step.rollbackBlock == nil
-    }.map(\.id)
+  /// The places from before a correction to which the run can still rewind.
+  package static func outdatedPlaces(in state: RunState) -> [Instance] {
+    let (ledger, index) = (state.corrections, state.index)
+    let all = ledger.outdatedDecisions.union(ledger.outdatedTasks.map(\.instance))
+    if all.isEmpty { return [] }
+    let barrier = state.barrier()
+    return all.filter { index.node(named: $0.path) != nil && state.isBeyond(barrier, $0) }
   }
 }
 

@@ -18,9 +18,11 @@ package struct CorrectionOffer: Sendable {
   package struct Keeping: Sendable {
     package let rerun: [String]
     package let accepted: [String]
+    /// The unfinished steps that would get `MixedRollbacks`.
+    package let mixed: [StepPath]
 
-    package init(rerun: [String], accepted: [String]) {
-      (self.rerun, self.accepted) = (rerun, accepted)
+    package init(rerun: [String], accepted: [String], mixed: [StepPath]) {
+      (self.rerun, self.accepted, self.mixed) = (rerun, accepted, mixed)
     }
   }
 

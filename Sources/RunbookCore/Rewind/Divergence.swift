@@ -6,8 +6,9 @@ package struct Divergence {
   /// By their present names.
   package private(set) var places: Set<Instance> = []
 
-  /// The finished guards that read a column which the inventory has changed. No other difference shows them.
-  package private(set) var outdatedGuards: [TaskID] = []
+  /// The finished guards and changes that rest on a column which the inventory has changed. No other difference
+  /// shows them.
+  package private(set) var onOldColumns: [TaskID] = []
 
   private let before: RunState
   private let after: RunState
@@ -24,18 +25,8 @@ package struct Divergence {
     }
     places.formUnion(outOfOrder(among: reached))
     places.formUnion(state.rollbacks.keys.filter { !$0.path.isEmpty && hasOtherSteps($0.path) })
-    outdatedGuards = state.index.steps.filter { $0.isGuard || !$0.requires.isEmpty }.flatMap {
-      step in
-      let hosts = hostsWithOtherColumns(for: step)
-      return hosts.isEmpty
-        ? []
-        : state.tasks { task in
-          task.id.step == step.path && task.hasSucceeded && !state.isUndone(task.id)
-            && hosts.contains {
-              $0 == task.id.host && readsOtherColumn(step, on: $0, at: task.id.instance)
-            }
-        }.map(\.id)
-    }
+    onOldColumns = state.index.steps.filter { $0.isGuard || !$0.requires.isEmpty || $0.changesHost }
+      .flatMap(tasksOnOldColumns)
   }
 
   private init(_ state: RunState, _ adoption: Adoption, edited: Set<StepPath>) {
@@ -124,6 +115,19 @@ package struct Divergence {
     return before.pool(of: group).filter {
       before.hostVariables(of: $0) != after.hostVariables(of: $0)
     }
+  }
+
+  private func tasksOnOldColumns(of step: Step) -> [TaskID] {
+    let hosts = Set(hostsWithOtherColumns(for: step)).intersection(step.group.map(after.pool) ?? [])
+    if hosts.isEmpty { return [] }
+    return before.tasks { task in
+      guard task.id.step == step.path, task.hasSucceeded, !before.isUndone(task.id),
+        let host = task.id.host, hosts.contains(host)
+      else { return false }
+      return readsOtherColumn(step, on: host, at: task.id.instance)
+        || task.isTouched && before.selects(host, for: task.id.instance) != false
+          && after.selects(host, for: renaming(task.id).instance) == false
+    }.map(\.id)
   }
 
   private func readsOtherColumn(_ step: Step, on host: String, at place: Instance) -> Bool {

@@ -41,6 +41,8 @@ struct Forgetting {
       .intersection(state.iterations.keys)
     places = Stretch.reached(in: state).union(state.rollbacks.keys).filter(stretch.contains)
       .subtracting(loops)
+    // A renamed phase may get its old name back.
+    places.formUnion(state.enteredScopes.filter { state.index.node(named: $0.path) == nil })
   }
 
   static func slots(of id: TaskID, in state: RunState) -> [OutputSlot] {

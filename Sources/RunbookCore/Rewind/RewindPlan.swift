@@ -16,9 +16,8 @@ package struct RewindPlan: Sendable {
 
   package init(to places: [Instance], in state: RunState) {
     let index = state.index
-    // Nothing would follow the undoing while a block that was rolled back bars the way.
-    let barring = state.isDeadEnd ? state.rollbacks.keys.filter { !state.isSuperseded($0) } : []
-    let stretch = Self.closure(of: Stretch(from: places + barring, in: index), in: state)
+    let stretch = Self.closure(
+      of: Stretch(from: places + Self.barring(state), in: index), in: state)
     let tasks = stretch.tasks(in: state)
     let inside = Set(tasks.map(\.id))
     let changes = tasks.filter { task in
@@ -40,17 +39,33 @@ package struct RewindPlan: Sendable {
     }
     isHarmless = undone.isEmpty && changes.isEmpty
     dropsNoResult =
-      !tasks.contains(where: \.hasSucceeded)
+      !tasks.contains { $0.hasSucceeded || $0.phase == .inFlight }
       && Stretch.reached(in: state).filter(stretch.contains).allSatisfy {
         state.steps[$0]?.isLeftOut == false
       }
+  }
+
+  /// The rolled back blocks that keep the run from going on, and that every rewind must therefore include. If all
+  /// alternatives of a `first of` have failed, that is each of them.
+  package static func barring(_ state: RunState) -> [Instance] {
+    guard state.isDeadEnd else { return [] }
+    func block(_ scope: Instance) -> Instance? { state.index.ancestry(of: scope).dropLast().last }
+    let failed = state.rollbacks.keys.filter {
+      !state.index.ancestry(of: $0).contains(where: state.isSuperseded)
+    }
+    let blocks = Set(failed.map(block))
+    return failed
+      + state.rollbacks.keys.filter { state.isSuperseded($0) && blocks.contains(block($0)) }
   }
 
   /// A rewind can't end in the middle of something that is undone or remembered as a whole.
   private static func closure(of stretch: Stretch, in state: RunState) -> Stretch {
     let index = state.index
     let tasks = stretch.tasks(in: state)
-    let rolledBack = stretch.starts.flatMap(index.ancestry).filter { state.rollbacks[$0] != nil }
+    // The run would not enter these again.
+    let closed = stretch.starts.flatMap(index.ancestry).filter {
+      state.rollbacks[$0] != nil || state.leftOutScopes.contains($0)
+    }
     let blocks = Set(tasks.filter(\.isTouched).compactMap { index.rollbackBlock(of: $0.id) })
     // A host has one value for all batches. If a later batch has replaced it, this one must read it again.
     let slots = Set(tasks.flatMap { Forgetting.slots(of: $0.id, in: state) })
@@ -65,7 +80,7 @@ package struct RewindPlan: Sendable {
         && drains.contains { index.isMade(id.instance, inside: $0) }
         && state.isBeyond(state.barrier(), id.instance)
     }.map(\.instance)
-    let wider = stretch.extended(to: rolledBack + blocks + overwritten + outdated)
+    let wider = stretch.extended(to: closed + blocks + overwritten + outdated)
     return Set(wider.starts) == Set(stretch.starts) ? stretch : closure(of: wider, in: state)
   }
 }

@@ -1,4 +1,4 @@
-/// A local file that a finished task has uploaded, with the content that it had.
+/// A local file that a task has uploaded, or may have, with the content that it had.
 package struct UploadedFile: Hashable, Sendable {
   package let path: String
   package let checksum: String
@@ -12,7 +12,7 @@ package struct UploadedFile: Hashable, Sendable {
     let directory = state.description?.directory ?? "."
     var uploads: [FileSlot: [TaskID]] = [:]
     // A temporary upload counts after its block too: the steps in it have used that content.
-    for task in state.tasks.values where task.hasSucceeded && task.isTouched {
+    for task in state.tasks.values where task.hasSucceeded ? task.isTouched : task.isUnsettled {
       guard let step = state.index.step(task.id.step), let transfer = step.action?.transfer,
         !state.isTakenBack(task.id.instance), !state.isLeftBehind(task.id)
       else { continue }
@@ -31,5 +31,15 @@ package struct UploadedFile: Hashable, Sendable {
           path: slot.path, checksum: $0.sha256, tasks: tasks, ownChangesEnd: later?.endedAt)
       }
     }.sorted { ($0.path, $0.tasks[0].description) < ($1.path, $1.tasks[0].description) }
+  }
+}
+
+extension TaskState {
+  /// Its last action may yet turn out to have succeeded.
+  fileprivate var isUnsettled: Bool {
+    switch phase {
+    case .inFlight, .polling, .inDoubt: true
+    case .toCome, .pausing, .ended: false
+    }
   }
 }

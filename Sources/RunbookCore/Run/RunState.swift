@@ -174,7 +174,7 @@ package struct RunState: Sendable {
       if tasks[id]?.changeLog.pinned != nil, tasks[id]?.attempts.isEmpty == true { closeChanges(of: id) }
       parts.taskLedger.end(id, outcome, isCancelled: cancelledBy != nil, at: time)
       retireAttempts(of: id)
-      if tasks[id]?.isTouched != true { parts.corrections.update(id) }
+      if tasks[id]?.isTouched != true { parts.corrections.noteReading(by: id) }
       if outcome == .abandoned { loseOutputs(of: id) }
       if datesWork, tasks[id]?.confirmedBy == nil {
         let edits = proposalEdits.count
@@ -224,7 +224,9 @@ package struct RunState: Sendable {
     case .resultsKept(let places, let corrected):
       parts.scopeLedger.forget([], files: files.keys.filter { corrected.contains($0.path) })
       let stretch = Stretch(from: places, in: index)
-      parts.corrections.keep(CorrectionLedger.results(in: stretch, of: self), decisions: stretch.decisions(in: self))
+      parts.corrections = corrections.keeping(stretch, of: self)
+      // Steps that the correction opens before them may set outputs that they have read.
+      pin(ChangeRecorder.unpinned(in: self) { index.step($0.step)?.keepsRecords == true && corrections.outdatedTasks.contains($0) })
     case .taskReinstated(let id): parts.taskLedger.reinstate(id)
     case .checksRetried(let id, _):
       let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
@@ -253,7 +255,7 @@ package struct RunState: Sendable {
     // Last, because `takeOver` reads the outcome that a new owner clears.
     if datesWork { parts.proposalLedger.date(fact.event) }
     parts.lifecycle.apply(fact)
-    parts.corrections.apply(fact.event)
+    parts.corrections.apply(fact.event, in: index)
     cache.invalidate(after: fact.event, in: index, isReinstating: !reinstated.isEmpty)
   }
 
@@ -410,10 +412,11 @@ package struct RunState: Sendable {
   /// The state with the outputs and the batch that the task's action saw; nil if neither has changed.
   package func asSeen(by id: TaskID) -> RunState? {
     let earlier = tasks[id]?.earlierOutputs ?? [:]
-    let lost = hasLostHosts && !id.batch.isEmpty ? hostsLost(since: id) : []
-    if earlier.isEmpty, lost.isEmpty { return nil }
+    let ordinal = hasLostHosts && !id.batch.isEmpty ? lastAction(of: id)?.id.ordinal : nil
+    let hosts = ordinal.flatMap { parts.hostLedger.asOf(attempt: $0) }
+    if earlier.isEmpty, hosts == nil { return nil }
     var state = with(outputs: earlier)
-    state.parts.hostLedger.restore(lost)
+    if let hosts { state.parts.hostLedger = hosts }
     state.parts.taskLedger.update(id) { $0.earlierOutputs = [:] }
     return state
   }
@@ -437,11 +440,6 @@ package struct RunState: Sendable {
     for (slot, value) in values { state.parts.outputLedger.set(slot, to: value) }
     state.forgetGroups(foundBy: Set(values.keys.map(\.step)))
     return state
-  }
-
-  private func hostsLost(since id: TaskID) -> [String] {
-    guard let ordinal = lastAction(of: id)?.attempt.key.ordinal else { return [] }
-    return parts.hostLedger.lostAfter.filter { $0.value >= ordinal }.map(\.key)
   }
 
   /// Ends whatever is underway on the host. The scheduler abandons the tasks that have yet to start, since a

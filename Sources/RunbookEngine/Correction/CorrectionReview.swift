@@ -83,7 +83,7 @@ package struct CorrectionReview: Sendable {
     choose(
       review, places: Set(uploads.map(\.instance)).union(divergence?.places ?? []),
       uploads: uploads,
-      guards: divergence?.outdatedGuards ?? [])
+      onOldColumns: divergence?.onOldColumns ?? [])
   }
 
   /// What `--seen` must say.
@@ -92,14 +92,14 @@ package struct CorrectionReview: Sendable {
   }
 
   private mutating func choose(
-    _ review: AdoptionReview?, places: Set<Instance>, uploads: [TaskID], guards: [TaskID]
+    _ review: AdoptionReview?, places: Set<Instance>, uploads: [TaskID], onOldColumns: [TaskID]
   ) {
     let underway = state.corrections.rewind
     let mustRewind = wish.asksForRewind || underway != nil
     // With nothing new to go back to, `--rewind` takes the choice that an earlier correction has passed up.
     let isSecondThought =
       wish.rewinds && wish.target == nil && underway == nil && difference.isEmpty && places.isEmpty
-    let kept = isSecondThought ? state.corrections.outdatedPlaces : []
+    let kept = isSecondThought ? CorrectionLedger.outdatedPlaces(in: state) : []
     let starts = Array(places) + kept + (underway?.places ?? [])
     var plan = possiblePlan(to: starts, isAsked: mustRewind)
     // A resume does the same, without the words.
@@ -118,7 +118,7 @@ package struct CorrectionReview: Sendable {
     if let rewinding { (offer.rewinding, offer.rewindWords) = (rewinding.offer, rewinding.words) }
     let isNamed =
       review?.used.isEmpty == false
-      || !(wish.rerun + wish.accepted).meaning(uploads + guards, in: state).isEmpty
+      || !(wish.rerun + wish.accepted).meaning(uploads + onOldColumns, in: state).isEmpty
     offer.isAutomatic =
       !mustRewind && !isNamed && plan?.isHarmless == true && offer.rewinding != nil
     if let rewinding, mustRewind || offer.isAutomatic {
@@ -130,7 +130,7 @@ package struct CorrectionReview: Sendable {
       repair = review.flatMap { RewindRepair(of: state, from: $0.adoption).adoption(by: person) }
     } else if let review {
       let unkept = uploads.filter { !state.corrections.outdatedTasks.contains($0) }
-      let keeping = KeepChoice(review, from: places, naming: unkept + guards, wish, in: state)
+      let keeping = KeepChoice(review, from: places, naming: unkept + onOldColumns, wish, in: state)
       (adoption, used, unnamed) = (review, keeping.used, keeping.unnamed)
       (outdated, isDecided, offer.keeping) = (keeping.outdated, keeping.isDecided, keeping.offer)
     }

@@ -57,7 +57,15 @@ struct KeepChoice {
           accepted: accepted.map { TaskName($0) }, like: review
         ).isSettled
     }
-    return complete.map { .init(rerun: $0.withoutRepeats, accepted: $1.withoutRepeats) }
+    return complete.map {
+      .init(rerun: $0.withoutRepeats, accepted: $1.withoutRepeats, mixed: mixed(review, state))
+    }
+  }
+
+  private func mixed(_ review: AdoptionReview, _ state: RunState) -> [StepPath] {
+    if outdated.isEmpty { return [] }
+    let kept = state.assuming([.resultsKept(from: outdated), .adopted(review.adoption)])
+    return kept.corrections.mixed.steps(toComeIn: kept)
   }
 
   /// The skipped places with a question or requirement. `DueQuestions` looks after those with named approvers.

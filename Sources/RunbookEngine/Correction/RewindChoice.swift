@@ -18,17 +18,19 @@ struct RewindChoice {
     by person: String
   ) {
     let earlier = state.corrections.stretch(in: state.index)
-    let open = plan.irreversible.filter { earlier?.contains($0.instance) != true }
+    // What the rewind underway keeps stays kept, unless `--rerun` names it now.
+    let held = state.corrections.rewind?.kept ?? []
+    let open = plan.irreversible.filter { earlier?.contains($0.instance) != true } + held
     // An `--accept` that was meant for keeping the whole run must not turn up in the command that rewinds it.
     let rerun = wish.asksForRewind ? wish.rerun.meaning(open, in: state) : []
     let accepted = wish.asksForRewind ? wish.accepted.meaning(open, in: state) : []
     let kept =
       open.filter { id in
         let stays = accepted.meaning([id], in: state)
-        return !stays.isEmpty
+        return (!stays.isEmpty || held.contains(id))
           && (rerun.meaning([id], in: state).isEmpty || stays.contains { $0.host != nil })
-      } + (state.corrections.rewind?.kept ?? [])
-    let undecided = open.filter { (rerun + accepted).meaning([$0], in: state).isEmpty }
+      }
+    let undecided = open.filter { !kept.contains($0) && rerun.meaning([$0], in: state).isEmpty }
     (used, isDecided) = (Set(rerun + accepted), undecided.isEmpty)
     words =
       (edit == nil ? [] : ["--rewind"]) + (wish.target.map { ["--rewind-to", "\($0)"] } ?? [])
@@ -39,8 +41,9 @@ struct RewindChoice {
     }
     if review?.isSettled == false {
       // The edit may contradict only the steps that were to be kept.
-      let plain = CorrectionReview.Wish(rerun: wish.rerun, rewinds: true)
-      if !accepted.isEmpty { offer = RewindChoice(plan, edit, plain, in: state, by: person).offer }
+      let plain = CorrectionReview.Wish(
+        rerun: wish.rerun + kept.map(\.step).withoutRepeats.map { TaskName($0) }, rewinds: true)
+      if !kept.isEmpty { offer = RewindChoice(plan, edit, plain, in: state, by: person).offer }
       return
     }
     offer = CorrectionOffer.Rewinding(

@@ -25,6 +25,7 @@ package enum JSONReport {
         ("notUndoneYet", changed.temporary.map(\.description).unlessEmpty),
         ("notAppliedYet", changed.unapplied.map(\.description).unlessEmpty),
         ("fromBeforeCorrection", changed.outdated.map(\.description).unlessEmpty),
+        ("undoneAcrossVersions", changed.mixed.map(\.description).unlessEmpty),
         ("leftHalfDone", changed.dropped.map(\.description).unlessEmpty),
         ("partlyUndone", changed.remainders.map(\.task.description).withoutRepeats.unlessEmpty),
         ("result", document.situation.result))

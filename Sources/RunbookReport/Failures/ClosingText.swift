@@ -74,7 +74,7 @@ package struct ClosingText {
   private func lines(of outcome: RunOutcome) -> [Line] {
     switch outcome {
     case .succeeded:
-      return results + notUndone + StillChangedText(changed: situation.stillChanged, state: state).acceptedUnapplied + [success]
+      return results + notUndone + StillChangedText(changed: situation.stillChanged, state: state).afterSuccess + [success]
     case .failed where situation.failures.isVerdict && !state.isRollbackHalted:
       return failures + notUndone + owed + noReturn + alternatives + last("ended", ". To look again:  ")
     case .failed where situation.failures.adviseNewRun && !state.isRollbackHalted:

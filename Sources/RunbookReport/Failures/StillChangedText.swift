@@ -24,6 +24,10 @@ struct StillChangedText {
       + list(changed.outdated, under: "From before the correction, so a fresh run may differ:") {
         _ in nil
       }
+      + list(
+        changed.mixed,
+        under: "Undone with the new version on top of the old one, so check the result:"
+      ) { $0.rollbackCodes.first }
       + table(
         changed.remaining(in: state, ReportWords(.en)).map { ($0, $1) },
         under: state.rollbacks.isEmpty && !state.corrections.remainders.isEmpty
@@ -58,10 +62,14 @@ struct StillChangedText {
       ) { $0.apply ?? $0.action?.code }
   }
 
-  /// For a run that has succeeded: an operator has accepted these file actions, and nobody knows if their `apply` ran.
-  var acceptedUnapplied: [Line] {
+  /// For a run that has succeeded: temporary changes in a block that a correction has ruled out, and file actions
+  /// that an operator has accepted, whose `apply` may not have run.
+  var afterSuccess: [Line] {
     let ids = changed.unapplied.filter { state.tasks[$0]?.hasSucceeded == true }
-    return list(ids, under: "Accepted as done, but perhaps not applied:") { $0.apply }
+    return list(changed.temporary, under: "Still in effect, as their block was skipped:") {
+      $0.rollbackCodes.first
+    }
+      + list(ids, under: "Accepted as done, but perhaps not applied:") { $0.apply }
   }
 
   /// Tasks by their steps, each with its code.

@@ -22,6 +22,8 @@ package enum NextCommand: Hashable, Sendable {
   /// `--accept` for tasks whose action has failed.
   case finishedByHand([String])
   case rewind(to: String)
+  /// To the results that the run has kept from before a correction.
+  case rewindKept
   case rollback
   case rollbackWithout([String])
   case rollbackPastPointOfNoReturn
@@ -52,6 +54,7 @@ extension Commands {
     case .resumeCopy(let place): Commands(stateFlags: ["--state", place]).resume(run)
     case .rerun(let names): resume(state, flags("--rerun", names))
     case .rewind(let step): resume(state, flags("--rewind-to", [step]))
+    case .rewindKept: resume(state, " --rewind")
     case .accept(let names), .recheck(let names), .finishedByHand(let names):
       resume(state, flags("--accept", names))
     case .skipRollback(let names): resume(state, flags("--skip-rollback", names))
@@ -101,6 +104,10 @@ extension ReportWords {
         "continuer, une fois ce travail fait à la main")
     case .recheck: self("repeat only the checks", "ne refaire que les vérifications")
     case .rewind(let step): self("go back to \(step)", "revenir à \(step)")
+    case .rewindKept:
+      self(
+        "redo the steps from before the correction",
+        "refaire les étapes antérieures à la correction")
     case .skipRollback: self("leave that change in place", "laisser ce changement en place")
     case .rollback: self("undo what it changed", "annuler ce qu'il a changé")
     case .rollbackWithout: self("roll back without the lost hosts", "annuler sans les hôtes perdus")

@@ -39,7 +39,7 @@ package struct NextCommands: Sendable {
     case .succeeded: break
     case .failed where state.isDeadEnd:
       main = state.hasSomethingToUndo ? .rollback : nil
-      alternatives = [.startAgain(on: nil)]
+      alternatives = RewindAdvice(state).commands + [.startAgain(on: nil)]
     case .failed where state.isRollbackHalted:
       (main, alternatives) = (.resume, pastNoReturn + [.close])
     case .failed where state.hasFinalMisselection:
@@ -57,7 +57,7 @@ package struct NextCommands: Sendable {
       alternatives =
         (state.hasSomethingToUndo ? [.rollback] : [])
         + Self.overriding(state) + Self.skipping(state)
-        + Self.leaving(state) + Self.accepting(state) + Self.rereading(state)
+        + Self.leaving(state) + Self.accepting(state) + RewindAdvice(state).commands
     // Not `resume`: the operator must not continue a mistaken rollback unknowingly.
     case .cancelled: main = state.rollbacks[Instance("")] == .underway ? .rollback : .resume
     case .rolledBack: main = .startAgain(on: nil)
@@ -144,15 +144,6 @@ package struct NextCommands: Sendable {
     }
     return (acted.isEmpty ? [] : [.recheck(names(acted, apartFrom: failed))])
       + (failed.isEmpty ? [] : [.finishedByHand(names(failed, apartFrom: acted))])
-  }
-
-  /// For hosts that can't agree on a value without those that have acted on it.
-  private static func rereading(_ state: RunState) -> [NextCommand] {
-    let failed = state.tasks { if case .failed(.output)? = $0.outcome { true } else { false } }
-    let stuck = failed.map(\.id.instance).withoutRepeats.first {
-      !Agreement.actions(using: $0, in: state).isEmpty
-    }
-    return stuck.map { [.rewind(to: TaskID($0.path, batch: $0.batch).description)] } ?? []
   }
 
   /// Past rollbacks that have failed.

@@ -10,6 +10,8 @@ package struct StillChanged: Sendable {
   package let dropped: [TaskID]
   /// Results and skipped steps of a successful run that predate a correction.
   package let outdated: [TaskID]
+  /// The `MixedRollbacks` that have run.
+  package let mixed: [TaskID]
   /// Rollbacks that an operator has skipped.
   package let skipped: [TaskID]
   /// The steps that a rollback has passed over, with the runbook's reasons.
@@ -45,6 +47,7 @@ package struct StillChanged: Sendable {
     outdated =
       state.outcome == .succeeded
       ? (state.corrections.outdatedTasks + skips).sorted { rank($0) < rank($1) } : []
+    mixed = state.corrections.mixed.undone.sorted { rank($0) < rank($1) }
     skipped = state.skippedRollbacks
     irreversible = state.notUndone
     remainders = Remainder.all(in: state).map { ($0.task, Self.phrase(for: $0, state, evidence)) }
@@ -98,6 +101,10 @@ package struct StillChanged: Sendable {
         english: "its files are restored but not loaded: the step no longer triggers `\(code)`",
         french: "ses fichiers sont restaurés mais pas chargés : l'étape ne déclenche plus `\(code)`"
       )
+    case .perhapsNotApplied(let code):
+      return Phrase(
+        english: "its rollback was accepted as done, but `\(code)` may not have run",
+        french: "son retour arrière a été accepté, mais `\(code)` n'a peut-être pas été exécuté")
     case .beforeRewind(let reason):
       return Phrase(
         english: "what it did before the rewind (\(reason))",
@@ -117,6 +124,7 @@ package struct StillChanged: Sendable {
       (words("Not applied yet", "Pas encore appliqué"), unapplied),
       (words("Perhaps left half done", "Peut-être laissé à moitié fait"), dropped),
       (words("From before the correction", "Antérieur à la correction"), outdated),
+      (words("Undone across two versions", "Défait entre deux versions"), mixed),
     ].compactMap { label, ids in
       let steps = ReportPage.grouped(ids, by: \.step).map { ids in
         let hosts = ids.compactMap(\.host).withoutRepeats

@@ -12,7 +12,7 @@ package struct CorrectionText {
   }
 
   /// Follows the lines of `DifferenceText`.
-  package var lines: [Line] { changedFiles + effects }
+  package var lines: [Line] { changedFiles + effects + mixing }
 
   package var changedFiles: [Line] {
     ReportPage.grouped(offer.changedFiles, by: \.path).map { files in
@@ -45,11 +45,22 @@ package struct CorrectionText {
       return "\(ids[0].step)\(state.place(ids)) (\(reason)); it runs again"
         + (rewinding.mayKeep ? ", unless you --accept it" : "")
     }
+    let mixed = names(undone.filter(state.corrections.mixed.pending.contains))
     return [Line("A rewind goes back to \(Words.list(starts)):")]
       + rows("can't undo", stays, .attention)
+      + rows("caution", mixed.map { "the rollback of \($0) mixes both versions" }, .attention)
       + rows("first runs", names(state.reinstatements(toUndo: undone)))
       + rows("undoes", names(undone))
       + rows("repeats", names(again)) + rows("keeps", names(rewinding.kept))
+  }
+
+  private var mixing: [Line] {
+    guard let steps = offer.keeping?.mixed, !steps.isEmpty else { return [] }
+    return [
+      Line(
+        "If you keep what is finished, a rollback of \(Words.list(steps)) would mix both versions.",
+        .attention)
+    ]
   }
 
   /// One complete command for each way that is open; the rewind is the last.

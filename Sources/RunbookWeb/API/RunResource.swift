@@ -38,6 +38,7 @@ struct RunResource: Encodable {
       notAppliedYet: situation.stillChanged.unapplied.map(\.description),
       leftHalfDone: situation.stillChanged.dropped.map(\.description),
       fromBeforeCorrection: situation.stillChanged.outdated.map(\.description),
+      undoneAcrossVersions: situation.stillChanged.mixed.map(\.description),
       decisions: situation.decisions.filter(reader.mayMake).map { Decision($0, state) },
       leftBehind: situation.leftBehind.map(LeftBehind.init),
       skippedByLimit: situation.skippedByLimit, notSelected: situation.notSelected,
@@ -66,6 +67,7 @@ struct RunResource: Encodable {
     let notAppliedYet: [String]
     let leftHalfDone: [String]
     let fromBeforeCorrection: [String]
+    let undoneAcrossVersions: [String]
     let decisions: [Decision]
     let leftBehind: [LeftBehind]
     let skippedByLimit: [String]

@@ -6,7 +6,8 @@ struct HostLedger: Codable, Sendable {
   /// Hosts that an adoption has taken out of the group of some step or `rolling`, and whose adoption it was.
   private(set) var removed: [String: String] = [:]
   /// For each of these two kinds, how many attempts had started while the run still had the host.
-  private(set) var lostAfter: [String: Int] = [:]
+  private var abandonedAfter: [String: Int] = [:]
+  private var removedAfter: [String: Int] = [:]
   /// By inventory group, the last rows of the removed hosts. They tell whom a `where` was meant for.
   private(set) var removedRows: [GroupID: Set<Host>] = [:]
   /// Steps that ran nowhere, and that an operator has chosen to do without.
@@ -34,19 +35,24 @@ struct HostLedger: Codable, Sendable {
 
   mutating func abandon(_ host: String, by person: String, watermark: Int) {
     abandoned[host] = person
-    lostAfter[host] = lostAfter[host] ?? watermark
+    abandonedAfter[host] = abandonedAfter[host] ?? watermark
   }
 
-  /// Forgets that the hosts were lost.
-  mutating func restore(_ hosts: [String]) {
-    for host in hosts { (abandoned[host], removed[host], lostAfter[host]) = (nil, nil, nil) }
+  /// With the hosts that the run still had at this attempt; nil if it has lost none since.
+  func asOf(attempt ordinal: Int) -> HostLedger? {
+    let left = abandonedAfter.filter { $0.value >= ordinal }.keys
+    let dropped = removedAfter.filter { $0.value >= ordinal }.keys
+    if left.isEmpty, dropped.isEmpty { return nil }
+    var past = self
+    for host in left { (past.abandoned[host], past.abandonedAfter[host]) = (nil, nil) }
+    for host in dropped { (past.removed[host], past.removedAfter[host]) = (nil, nil) }
+    return past
   }
 
   mutating func adopted(
     removing hosts: Set<String>, readdressed: [String], by person: String, watermark: Int
   ) {
-    for host in hosts { removed[host] = person }
-    for host in hosts where abandoned[host] == nil { lostAfter[host] = watermark }
+    for host in hosts { (removed[host], removedAfter[host]) = (person, watermark) }
     for host in readdressed { self.hosts[.host(host)]?.isReaddressed = true }
   }
 

@@ -1,0 +1,43 @@
+import RunbookCore
+
+/// The ways out of a failure whose cause may lie before the failed step, where no resume reaches.
+struct RewindAdvice {
+  private let state: RunState
+
+  init(_ state: RunState) { self.state = state }
+
+  var commands: [NextCommand] {
+    guard state.rollbacks[Instance("")] == nil else { return [] }
+    let named = [rolledBackBlock, disagreement].compactMap(\.self).filter { isPossible([$0]) }
+    return named.map { .rewind(to: TaskID($0.path, batch: $0.batch).description) }
+      + (isPossible(CorrectionLedger.outdatedPlaces(in: state)) ? [.rewindKept] : [])
+      + (refusesCorrectedFile ? [.resumeAdopting] : [])
+  }
+
+  private func isPossible(_ places: [Instance]) -> Bool {
+    !places.isEmpty && RewindPlan(to: places, in: state).barrier == nil
+  }
+
+  private var rolledBackBlock: Instance? {
+    Stretch(from: RewindPlan.barring(state), in: state.index).starts.first
+  }
+
+  /// Hosts can't agree on a value without those that have acted on it.
+  private var disagreement: Instance? {
+    let failed = state.tasks { if case .failed(.output)? = $0.outcome { true } else { false } }
+    return failed.map(\.id.instance).withoutRepeats.first {
+      !Agreement.actions(using: $0, in: state).isEmpty
+    }
+  }
+
+  /// An upload does not start while other hosts have the old content, until the operator has chosen.
+  private var refusesCorrectedFile: Bool {
+    let outdated = Set(state.corrections.outdatedTasks.map(\.step))
+    return !outdated.isEmpty
+      && state.tasks.values.contains { task in
+        guard case .failed(.notStarted)? = task.outcome else { return false }
+        return outdated.contains(task.id.step)
+          && state.index.step(task.id.step)?.action?.transfer != nil
+      }
+  }
+}
