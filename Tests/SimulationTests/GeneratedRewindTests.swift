@@ -14,8 +14,10 @@ struct GeneratedRewindTests {
   }
 
   /// In turn: a new `start` after an old `stop`, an accepted file without its `apply`, two batches out of service, advice
-  /// that is refused, and twice a change that is undone with the rollback of a later version.
-  @Test(arguments: [1076, 1810, 3055, 6908, 5004, 7591] as [UInt64])
+  /// that is refused, twice a change that is undone with the rollback of a later version, an accepted rollback without its
+  /// `apply`, a file corrected during its upload, an edit that contradicts what a rewind keeps, and an alternative that
+  /// fails on a kept step.
+  @Test(arguments: [1076, 1810, 3055, 6908, 5004, 7591, 4733, 23771, 24222, 29246] as [UInt64])
   func onceFoundAFault(seed: UInt64) async throws {
     let report = try await RewindTrial.run(seed: seed)
     #expect(report.findings.isEmpty, "\(report)")
@@ -25,6 +27,16 @@ struct GeneratedRewindTests {
   @Test func anEarlierRollbackIsNotTakenForTheLatest() async throws {
     let report = try await EffectTrial.run(seed: 1573)
     #expect(report.findings.isEmpty, "\(report)")
+  }
+
+  @Test func aCorrectedCheckDoesNotWaitForAHostThatWasLeftBehind() async throws {
+    let report = try await EffectTrial.run(seed: 1719)
+    #expect(report.findings.isEmpty, "\(report)")
+  }
+
+  @Test func anItemIsNotRetriedForEverWithoutALostValue() async throws {
+    let story = try await ChangeTrial(seed: 1407).simulate()
+    #expect(story.findings.isEmpty, "\(story)")
   }
 
   @Test func manySucceedAfterARewind() async throws {

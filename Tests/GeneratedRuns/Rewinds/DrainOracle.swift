@@ -27,13 +27,17 @@ struct DrainOracle {
     default: break
     }
     if chore.drain != .none, !deed.drained.contains(place) { return "the host is not drained" }
+    let earlier = block.chores.map(\.id).prefix { $0 != chore.id }
     if deed.isRollback {
       let ended = surrounding[place, default: []].subtracting(deed.drained).map(\.chore)
-      return ended.first { !waived.contains($0) }.map { "it was made inside drain-\($0)" }
+      // A kept edit may have moved the change out of the drain.
+      return ended.first { !waived.contains($0) && earlier.contains($0) }.map {
+        "it was made inside drain-\($0)"
+      }
     }
     surrounding[place] = deed.drained.filter { drain in
       block.shape != .parallel && drain.host == place.host && drain.scope == place.scope
-        && block.chores.prefix { $0.id != chore.id }.contains { $0.id == drain.chore }
+        && earlier.contains(drain.chore)
     }
     return nil
   }

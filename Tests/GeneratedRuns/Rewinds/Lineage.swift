@@ -21,6 +21,12 @@ struct Lineage {
     }
   }
 
+  /// The chores whose outputs this one or its block reads.
+  func readings(of chore: Int) -> [Int] {
+    let words = (chores[chore]?.words ?? []) + (blocks[chore]?.words ?? [])
+    return words.compactMap(\.chore) + [blocks[chore]?.list].compactMap(\.self)
+  }
+
   /// These chores and blocks, and all that read their outputs or cells.
   func following(_ named: Set<Int>) -> Set<Int> {
     let all = named.union(dependencies.filter { !$0.value.isDisjoint(with: named) }.keys)

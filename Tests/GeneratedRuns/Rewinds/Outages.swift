@@ -17,6 +17,12 @@ struct Outages {
     return lineage.following(Set(blocks + chores.map(\.id)))
   }
 
+  /// Whether the chore may have made its backup under the names of a whole batch, and looks for it under fewer.
+  func splits(_ id: Int, _ lineage: Lineage) -> Bool {
+    guard !leftBehind.isEmpty, let chore = lineage.chores[id] else { return false }
+    return chore.kind == .migrate && sees(allHosts: chore, lineage)
+  }
+
   /// Under `continue` an unreachable host fails, and so does a step whose only host is left behind.
   private func mayTakeOtherAlternative(_ block: RewindRunbook.Block) -> Bool {
     block.fit != nil

@@ -87,7 +87,9 @@ struct RewindOracle {
     }
     if deed.verb == "burn", beforePoint == nil {
       // An edit can put a point in front of steps that the run has kept.
-      let later = runbook.chores.map(\.id).drop { $0 != deed.place.chore }
+      let later = runbook.blocks.flatMap { $0.chores.map(\.id) + [$0.id] }.drop {
+        $0 != deed.place.chore
+      }
       // What runs beside a point is neither before it nor after it.
       let block = lineage.blocks[deed.place.chore]
       let beside = block?.isOrdered == false ? block?.id : nil
@@ -119,8 +121,12 @@ struct RewindOracle {
         $0.hasFailed && $0.verb == "permits" && lineage.blocks[$0.place.chore]?.fit == nil
       }
       if guards.isEmpty { add(.fresh, "a fresh run fails: \(fresh.deeds.filter(\.hasFailed))") }
+      // A guard that the run came to later is judged on the kept outputs, which are named.
+      let kept = lineage.following(named)
       let passed = guards.first {
         !waived.union(affected).contains($0.place.chore) && !outages.concerns($0.place)
+          && (named.contains($0.place.chore)
+            || kept.isDisjoint(with: lineage.readings(of: $0.place.chore)))
       }
       if let passed {
         add(.requirement, "in a fresh run, \(passed)")
@@ -138,6 +144,7 @@ struct RewindOracle {
     let excused = lineage.following(named.union(recoded))
     let found = difference(cells, from: HostCells()) {
       excused.contains($0.chore) || outages.leftBehind.contains($0.host)
+        || outages.splits($0.chore, lineage)
     }
     if let found { add(.restored, found) }
   }

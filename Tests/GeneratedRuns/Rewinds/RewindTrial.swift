@@ -35,7 +35,7 @@ package struct RewindTrial {
     }
   }
 
-  private static let mostCommands = 60
+  private static let mostCommands = 120
 
   private let cheat: Cheat?
   private var venue: any RewindVenue
@@ -48,6 +48,8 @@ package struct RewindTrial {
   private var accidentsLeft = 4
   /// The commands that were followed since the run last got any further.
   private var futile: [RewindCommand] = []
+  /// The states of the hosts, and the approvals, that the operator has met since the last correction or accident.
+  private var known: Set<AnyHashable> = []
   private var stepsSeen: [(title: String, chore: Int)] = []
   /// Whether the host that is unreachable stays so.
   private var isOutageFinal = false
@@ -124,15 +126,18 @@ package struct RewindTrial {
     -> PrintedScreen
   {
     var screen = first
-    futile = []
+    var askedInARow = 0
+    (futile, known) = ([], [])
     for _ in 0..<Self.mostCommands {
       if screen.exit == .succeeded || screen.exit == .rolledBack || !oracle.findings.isEmpty
         || isRollingBack && screen.exit == .stopped
       {
         return screen
       }
+      askedInARow = screen.hasActed ? 0 : askedInARow + 1
+      if askedInARow > 1 { oracle.add(.deadEnd, "a printed choice leads to another choice") }
       let open = try ways(on: screen).filter { command in
-        futile.count { $0 == command } < (command.has("--accept") ? 1 : 2)
+        !screen.hasActed || futile.count { $0 == command } < (command.has("--accept") ? 1 : 2)
       }
       let isHeld = open.isEmpty || screen.says("opened 0") || screen.says("Finish?")
       if screen.hasActed, correctionsLeft > 0, isHeld || choices.chance(2, in: 3) {
@@ -146,7 +151,9 @@ package struct RewindTrial {
       }
       futile.append(command)
       // The other decision about a step without a rollback is printed in words.
-      if command.rewinds, choices.chance(1, in: 3), screen.says("unless you --accept it") {
+      if command.rewinds, !screen.hasActed, futile.count == 1, choices.chance(1, in: 3),
+        screen.says("unless you --accept it")
+      {
         command = try command.replacing("--rerun", with: "--accept")
       }
       screen = try await type(command)
@@ -171,6 +178,9 @@ package struct RewindTrial {
 
   /// A command that waives something makes the oracles lenient, so it is the rarer choice.
   private mutating func choose(from open: [RewindCommand]) -> RewindCommand {
+    // Going back at every failure would leave few runs that end with what they have kept.
+    let forward = open.filter { !$0.corrects }
+    let open = forward.isEmpty || forward == open || choices.chance(1, in: 4) ? open : forward
     let strict = open.filter { !$0.has("--adopt") && !$0.has("--skip-rollback") }
     let leaving = open.filter { $0.has("--without") }
     return choices.pick(from: open + strict + strict + leaving + leaving + leaving)
@@ -179,7 +189,7 @@ package struct RewindTrial {
   /// Returns nil if the run refuses, and the operator takes the correction back.
   private mutating func correct() async throws -> PrintedScreen? {
     correctionsLeft -= 1
-    futile = []
+    (futile, known) = ([], [])
     if !stepsSeen.isEmpty, choices.chance(1, in: 6) {
       let (title, chore) = choices.pick(from: stepsSeen)
       let step = oracle.lineage.chores[chore]?.stepName(title) ?? "other-\(chore)"
@@ -203,7 +213,8 @@ package struct RewindTrial {
     let inputs = file.givenInputs.map { " --input \($0)=\($1)" }.sorted().joined()
     let screen = try await type(RewindCommand("resume test --adopt --yes" + inputs))
     guard screen.exit == .refused else { return screen }
-    if !screen.says("point of no return"), !old.rollsBack {
+    // The message for a name that was in use asks for another.
+    if !screen.says("point of no return"), !screen.says("nameTaken"), !old.rollsBack {
       oracle.add(.deadEnd, "the correction is refused, and no rewind is offered")
     }
     file = old
@@ -211,24 +222,22 @@ package struct RewindTrial {
     return nil
   }
 
-  /// A run may be beyond saving because its runbook is, or because the operator has kept what does not fit.
+  /// A run may be beyond saving because its runbook is, or because the operator has kept what does not fit and a
+  /// point of no return bars the way back.
   private mutating func judgeGivingUp(at screen: PrintedScreen) async throws {
-    let isUndoneForGood =
-      try screen.commands("resume").isEmpty && screen.hasActed
-      && oracle.lineage.blocks.values.contains { block in
-        // An unreachable host fails in every alternative, and each is rolled back.
-        let failsAll = block.fit != nil && block.policy == .continue && oracle.outages.hasHappened
-        return block.policy == .rollback && !block.isLoop || failsAll
-      }
     let affected = oracle.affected
     if file.chores.contains(where: { $0.kind == .require && affected.contains($0.id) }) { return }
-    if isUndoneForGood || screen.hasActed && !oracle.waived.isEmpty { return }
+    if screen.hasActed, screen.says("point of no return"), oracle.hasKept || !oracle.waived.isEmpty
+    {
+      return
+    }
     let canSucceed = try await SimulatedRewinds.freshRun(of: oracle.runbook).hasSucceeded
     if canSucceed || !screen.hasActed { oracle.add(.deadEnd, "no printed command leads on") }
   }
 
   private mutating func type(_ meant: RewindCommand) async throws -> PrintedScreen {
-    let (killedAfter, before) = (prepareAccident(), cells.values)
+    let killedAfter = prepareAccident()
+    known.insert(cells.values)
     let command = try postponing(meant)
     report.story.append(
       "$ \(command)" + (killedAfter.map { "  # killed after \($0) events" } ?? ""))
@@ -242,12 +251,21 @@ package struct RewindTrial {
       report.story.append("\(unreachable) is unreachable" + (isOutageFinal ? " for good" : ""))
       oracle.noteOutage()
     }
-    if unreachable != nil && !isOutageFinal || command != meant { futile = [] }
+    if unreachable != nil && !isOutageFinal || command != meant { (futile, known) = ([], []) }
     guard screen.hasActed else { return screen }
-    if hadTrouble || screen.exit == .killed { accidentsLeft -= 1 }
-    if hadTrouble || screen.exit == .killed || cells.values != before || command.has("--approve") {
+    if hadTrouble || screen.exit == .killed {
+      accidentsLeft -= 1
+      known = []
+    }
+    if known.insert(cells.values).inserted
+      || command.has("--approve")
+        && known.insert(screen.lines.filter { $0.hasPrefix("?") } + command.words.prefix(4))
+          .inserted
+    {
       futile = []
     }
+    // After a rewind, the same questions and doubts come again.
+    if command.rewinds { futile.removeAll { !$0.corrects } }
     report.hasRewound = report.hasRewound || command.rewinds
     for deed in deeds {
       guard let title = deed.title, !stepsSeen.contains(where: { $0 == (title, deed.place.chore) })
