@@ -87,6 +87,25 @@ struct UndoOrderTests {
     #expect(world.log.suffix(3) == order.split(separator: " ").map { "\($0)@db1" })
   }
 
+  @Test(arguments: [false, true])
+  func aRerunKeepsItsPlaceAfterAFailedAttemptOrANewerChange(failsFirst: Bool) async throws {
+    func body(_ added: String) -> String {
+      """
+      step base { run `mkdir` rollback `rmdir` } \(added)
+      step fill { run `touch` rollback `rm` } step verify { check `healthy` }
+      """
+    }
+    let run = try world.simulate(body(""))
+    for failing in [failsFirst ? "mkdir@local" : "healthy@local", "healthy@local"] {
+      world.fail(failing)
+      _ = try await run.drive()
+    }
+    _ = try await run.resume(run.correction(body("step link { run `link` rollback `unlink` }")))
+    _ = try await run.resume(rerun: ["base"])
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.suffix(4) == ["mkdir", "unlink", "rm", "rmdir"].map { $0 + "@local" })
+  }
+
   @Test func aCorrectedChangeIsUndoneBeforeTheStepsThatRanEarlier() async throws {
     func body(_ file: String) -> String {
       """

@@ -54,7 +54,7 @@ struct FileReaders {
   }
 
   /// Whether the task's code has the file's name, once its values are filled in.
-  private func names(_ path: String, in id: TaskID) -> Bool {
+  func names(_ path: String, in id: TaskID) -> Bool {
     guard let step = state.index.step(id.step), let name = path.split(separator: "/").last else {
       return false
     }

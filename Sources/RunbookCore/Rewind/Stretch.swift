@@ -70,13 +70,14 @@ extension Stretch {
     }
   }
 
-  /// What the run has decided without leaving a result: conditions, empty loops, and alternatives that it gave up.
+  /// What the run has decided without leaving a result: conditions, alternatives that it gave up, and the iterations
+  /// of loops that are empty or differ themselves.
   func decisions(in state: RunState) -> Set<Instance> {
     let given = state.rollbacks.keys.filter {
       index.node(named: $0.path).map(index.isAlternative) == true
     }
-    let empty = state.iterations.filter(\.value.isEmpty).keys
-    return skips(in: state).union(state.enteredScopes.union(given).union(empty).filter(contains))
+    let loops = state.iterations.filter { $0.value.isEmpty || starts.contains($0.key) }.keys
+    return skips(in: state).union(state.enteredScopes.union(given).union(loops).filter(contains))
   }
 
   /// The steps and phases that the run has skipped.

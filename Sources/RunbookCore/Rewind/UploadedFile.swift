@@ -8,7 +8,11 @@ package struct UploadedFile: Hashable, Sendable {
 
   package static func all(in state: RunState) -> [UploadedFile] {
     if state.files.isEmpty { return [] }
-    let lastLocal = state.attempts.values.last { state.actsOnThisMachine($0.task) }
+    let lastLocal = state.attempts.values.last {
+      !$0.isInFlight && state.actsOnThisMachine($0.task)
+    }
+    let running = state.inFlight.compactMap { state.attempts[$0]?.task }.filter(
+      state.actsOnThisMachine)
     let directory = state.description?.directory ?? "."
     var uploads: [FileSlot: [TaskID]] = [:]
     // A temporary upload counts after its block too: the steps in it have used that content.
@@ -25,7 +29,14 @@ package struct UploadedFile: Hashable, Sendable {
       // Once a change has been noticed, no retried action can pass for its author.
       let isNoticed = tasks.contains(where: state.corrections.outdatedTasks.contains)
       let later = lastLocal.flatMap { !isNoticed && $0.id.ordinal ?? 0 > first ? $0 : nil }
-      if later?.isInFlight == true { return nil }
+      // Nobody knows when these ended, so they pass for its author only if they name it.
+      if !isNoticed,
+        running.contains(where: {
+          !tasks.contains($0) && FileReaders(state).names(slot.path, in: $0)
+        })
+      {
+        return nil
+      }
       return state.pinnedContent(of: slot).map {
         UploadedFile(
           path: slot.path, checksum: $0.sha256, tasks: tasks, ownChangesEnd: later?.endedAt)

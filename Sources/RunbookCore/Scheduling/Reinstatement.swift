@@ -56,8 +56,15 @@ struct Reinstatement {
   }
 
   private func isDue(_ id: TaskID, _ state: RunState) -> Bool {
-    state.tasks[id]?.rollbackSkippedBy == nil && Self.isTakenBack(id, state)
-      && (undoing == .rewind || undoing.covers(id, in: state))
+    Self.isMissing(id, state) && (undoing == .rewind || undoing.covers(id, in: state))
+  }
+
+  /// Whether a temporary change was taken back, and has not been made again with success.
+  fileprivate static func isMissing(_ id: TaskID, _ state: RunState) -> Bool {
+    guard let task = state.tasks[id], task.rollbackSkippedBy == nil else { return false }
+    return isTakenBack(id, state)
+      || task.attemptsBeforeRerun > 0 && (task.hasFailed || task.phase == .toCome)
+        && task.undo == .none && !state.reinstated.contains(id)
   }
 
   /// Its rollback's command has succeeded. The checks need not hold: they may fail for the very reason to roll back.
@@ -134,7 +141,12 @@ struct Reinstatement {
     }
     guard let last = ordinals(left, .forward).max(), let first = ordinals(undone, .forward).min()
     else { return true }
-    return !ordinals(group, .rollback).contains { last < $0 && $0 < first }
+    // If a rewind has undone what came after the last of them, the run never lifted it in this state.
+    let rewound = state.corrections.formerSites.keys.filter {
+      state.attempts[$0].map { $0.mayHaveActed && $0.task.batch.starts(with: change.batch) } == true
+    }.compactMap(\.ordinal).filter { $0 > last }
+    let end = min(first, rewound.min() ?? .max)
+    return !ordinals(group, .rollback).contains { last < $0 && $0 < end }
   }
 
   /// The tasks of each step together, in the order of the runbook.
@@ -159,7 +171,7 @@ extension RunState {
   package func reinstatements(toUndo ids: [TaskID]) -> [TaskID] {
     guard index.hasTemporaryChanges else { return [] }
     return ids.flatMap { temporaryChanges(around: $0, isUndoing: true) }.withoutRepeats.filter {
-      tasks[$0]?.rollbackSkippedBy == nil && Reinstatement.isTakenBack($0, self)
+      Reinstatement.isMissing($0, self)
     }
   }
 }

@@ -70,6 +70,8 @@ package struct CorrectionReview: Sendable {
         + given.scopesToReopen.map(Event.scopeReopened))
     offer = CorrectionOffer(state)
     offer.changedFiles = changedFiles
+    offer.rewindWords =
+      (edit == nil ? [] : ["--rewind"]) + (wish.target.map { ["--rewind-to", "\($0)"] } ?? [])
     let review = (edit ?? state.corrections.pendingAdoption).map {
       AdoptionReview(state, $0, rerun: wish.rerun, accepted: wish.accepted)
     }
@@ -115,7 +117,7 @@ package struct CorrectionReview: Sendable {
       plan = possiblePlan(to: starts + contradicted, isAsked: mustRewind)
       rewinding = plan.map { RewindChoice($0, review, wish, in: state, by: person) }
     }
-    if let rewinding { (offer.rewinding, offer.rewindWords) = (rewinding.offer, rewinding.words) }
+    offer.rewinding = rewinding?.offer
     let isNamed =
       review?.used.isEmpty == false
       || !(wish.rerun + wish.accepted).meaning(uploads + onOldColumns, in: state).isEmpty

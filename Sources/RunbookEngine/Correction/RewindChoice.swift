@@ -7,8 +7,6 @@ struct RewindChoice {
   private(set) var review: AdoptionReview?
   /// Nil if the run could not take the edit even then.
   private(set) var offer: CorrectionOffer.Rewinding?
-  /// The arguments that ask for it.
-  let words: [String]
   let used: Set<TaskName>
   let isDecided: Bool
 
@@ -32,8 +30,6 @@ struct RewindChoice {
       }
     let undecided = open.filter { !kept.contains($0) && rerun.meaning([$0], in: state).isEmpty }
     (used, isDecided) = (Set(rerun + accepted), undecided.isEmpty)
-    words =
-      (edit == nil ? [] : ["--rewind"]) + (wish.target.map { ["--rewind-to", "\($0)"] } ?? [])
     rewind = Rewind(places: plan.stretch.starts, kept: kept, by: person)
     if let edit, !edit.difference.isEmpty {
       review = Self.accepting(edit, in: state.assuming([.rewindStarted(rewind), .rewindEnded]))

@@ -100,7 +100,7 @@ package struct FailureText {
         default: UnreachableText.Entry(
           host: host, reason: reason,
           remedy: state.owner.remedy(for: host)
-            ?? (failures.isVerdict ? nil : "fix the cause; resume retries it")
+            ?? (failures.isVerdict || state.isDeadEnd ? nil : "fix the cause; resume retries it")
         )
       ].missed.append(failure.step.path)
     }

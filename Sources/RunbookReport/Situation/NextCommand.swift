@@ -21,7 +21,7 @@ package enum NextCommand: Hashable, Sendable {
   case recheck([String])
   /// `--accept` for tasks whose action has failed.
   case finishedByHand([String])
-  case rewind(to: String)
+  case rewind(to: String, without: [String] = [])
   /// To the results that the run has kept from before a correction.
   case rewindKept
   case rollback
@@ -53,7 +53,8 @@ extension Commands {
     case .resumeAnswering(let step): resume(state, Self.answer(to: step, in: state))
     case .resumeCopy(let place): Commands(stateFlags: ["--state", place]).resume(run)
     case .rerun(let names): resume(state, flags("--rerun", names))
-    case .rewind(let step): resume(state, flags("--rewind-to", [step]))
+    case .rewind(let step, let hosts):
+      resume(state, flags("--rewind-to", [step]) + Self.without(hosts))
     case .rewindKept: resume(state, " --rewind")
     case .accept(let names), .recheck(let names), .finishedByHand(let names):
       resume(state, flags("--accept", names))
@@ -103,7 +104,9 @@ extension ReportWords {
         "continue, once you have done that work by hand",
         "continuer, une fois ce travail fait à la main")
     case .recheck: self("repeat only the checks", "ne refaire que les vérifications")
-    case .rewind(let step): self("go back to \(step)", "revenir à \(step)")
+    case .rewind(let step, []): self("go back to \(step)", "revenir à \(step)")
+    case .rewind(let step, _):
+      self("go back to \(step) without the lost hosts", "revenir à \(step) sans les hôtes perdus")
     case .rewindKept:
       self(
         "redo the steps from before the correction",

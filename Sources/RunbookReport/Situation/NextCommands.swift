@@ -39,7 +39,8 @@ package struct NextCommands: Sendable {
     case .succeeded: break
     case .failed where state.isDeadEnd:
       main = state.hasSomethingToUndo ? .rollback : nil
-      alternatives = RewindAdvice(state).commands + [.startAgain(on: nil)]
+      alternatives =
+        RewindAdvice(state).commands(orWithout: Self.hostsToLeave(state)) + [.startAgain(on: nil)]
     case .failed where state.isRollbackHalted:
       (main, alternatives) = (.resume, pastNoReturn + [.close])
     case .failed where state.hasFinalMisselection:
@@ -57,7 +58,7 @@ package struct NextCommands: Sendable {
       alternatives =
         (state.hasSomethingToUndo ? [.rollback] : [])
         + Self.overriding(state) + Self.skipping(state)
-        + Self.leaving(state) + Self.accepting(state) + RewindAdvice(state).commands
+        + Self.leaving(state) + Self.accepting(state) + RewindAdvice(state).commands(orWithout: [])
     // Not `resume`: the operator must not continue a mistaken rollback unknowingly.
     case .cancelled: main = state.rollbacks[Instance("")] == .underway ? .rollback : .resume
     case .rolledBack: main = .startAgain(on: nil)
@@ -156,15 +157,20 @@ package struct NextCommands: Sendable {
 
   /// For unreachable hosts that will not return.
   private static func leaving(_ state: RunState) -> [NextCommand] {
+    let hosts = hostsToLeave(state)
+    if hosts.isEmpty { return [] }
+    let isRollingBack = state.rollbacks[Instance("")] != nil && !state.isRollbackHalted
+    return [isRollingBack ? .rollbackWithout(hosts) : .resumeWithout(hosts)]
+  }
+
+  private static func hostsToLeave(_ state: RunState) -> [String] {
     // A host that refused the first login is not gone.
     let hosts = state.abandonable.filter { Participation(ofCandidate: $0, in: state) != .notChosen }
       .filter {
         state.owner.remedy(for: .host($0)) == nil || state.hosts[.host($0)] != nil
           || state.hasTouchedHosts
       }
-    guard isWorthLeaving(hosts, state) else { return [] }
-    let isRollingBack = state.rollbacks[Instance("")] != nil && !state.isRollbackHalted
-    return [isRollingBack ? .rollbackWithout(hosts) : .resumeWithout(hosts)]
+    return isWorthLeaving(hosts, state) ? hosts : []
   }
 
   /// A new run on the other hosts, for an operator who can't wait for an unreachable one. Not offered if this run's

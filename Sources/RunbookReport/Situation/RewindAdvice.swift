@@ -6,10 +6,16 @@ struct RewindAdvice {
 
   init(_ state: RunState) { self.state = state }
 
-  var commands: [NextCommand] {
+  /// - Parameter lost: unreachable hosts that no plain resume can leave behind.
+  func commands(orWithout lost: [String]) -> [NextCommand] {
     guard state.rollbacks[Instance("")] == nil else { return [] }
     let named = [rolledBackBlock, disagreement].compactMap(\.self).filter { isPossible([$0]) }
-    return named.map { .rewind(to: TaskID($0.path, batch: $0.batch).description) }
+    let rewinds: [NextCommand] = named.flatMap { place in
+      [[], lost].withoutRepeats.map {
+        .rewind(to: TaskID(place.path, batch: place.batch).description, without: $0)
+      }
+    }
+    return rewinds
       + (isPossible(CorrectionLedger.outdatedPlaces(in: state)) ? [.rewindKept] : [])
       + (refusesCorrectedFile ? [.resumeAdopting] : [])
   }

@@ -35,11 +35,14 @@ package struct StillChanged: Sendable {
     }
     dropped = DroppedTasks.all(in: state)
     // A loop has no name of its own.
+    let named = Set(state.corrections.outdatedTasks.map(\.step))
     let skips = state.corrections.outdatedDecisions.flatMap { place in
       let loop = state.index.node(named: place.path).flatMap {
         state.index[$0].loop == nil ? nil : $0
       }
-      return (loop.map(state.index.paths) ?? [place.path]).map { TaskID($0, batch: place.batch) }
+      return (loop.map(state.index.paths)?.filter { !named.contains($0) } ?? [place.path]).map {
+        TaskID($0, batch: place.batch)
+      }
     }
     func rank(_ id: TaskID) -> (Int, String) {
       (state.index.node(named: id.step) ?? .max, id.description)

@@ -61,9 +61,11 @@ struct HostCells: Sendable {
       if values[key] != words[2] { histories[key, default: []].append((words[1], words[2])) }
       values[key] = words[2]
     case "unwrite":
-      let key = Key(place: place, file: name)
-      histories[key]?.removeAll { $0.task == words[1] }
-      values[key] = histories[key]?.last?.content
+      // A task that was corrected may have written several files.
+      for key in histories.keys where key.place == place {
+        histories[key]?.removeAll { $0.task == words[1] }
+        values[key] = histories[key]?.last?.content
+      }
     case "reload":
       let files = values.filter { $0.key.place == place && $0.key.isFile }
         .map { "\($0.key.name)=\($0.value)" }
