@@ -230,6 +230,20 @@ struct UndoOrderTests {
     #expect(logged("drop") == logged("add").reversed())
   }
 
+  @Test func aHostThatCatchesUpInPartLeavesTheOrderOfTheOthers() async throws {
+    world.fail("backup@db2")
+    let run = try world.simulate(
+      """
+      on failure continue
+      step backup on db { run `backup` rollback `discard` }
+      step migrate on db { run `migrate` rollback `restore` }
+      """, hosts: 2)
+    _ = try await run.drive()
+    _ = try await run.drive()
+    let actions = try await world.actions { _ = try await run.rollBack() }
+    #expect(actions.filter { $0.hasSuffix("db1") } == ["restore@db1", "discard@db1"])
+  }
+
   @Test func nothingRestsOnAnAttemptThatFailed() async throws {
     world.fail("add a@db1", "healthy@db1")
     let run = try world.simulate(

@@ -22,7 +22,8 @@ struct UndoOrder {
     var isDue: Bool
   }
 
-  private var latest: [Instance: ChangeSequence.Change] = [:]
+  /// The newest change of each task.
+  private var latest: [Instance: [ChangeSequence.Change]] = [:]
   private var earlier: [ChangeSequence.Change] = []
   private var stops: [ChangeSequence.Stop] = []
   private var applies: [TaskID: [TaskID]] = [:]
@@ -32,15 +33,11 @@ struct UndoOrder {
       end <= history.next ? [UndoTurn(task: id, end: end)] : []
     }
     let first = min(history.standsSince, history.earlierEnds.min() ?? .max)
-    var change = latest.removeValue(forKey: id.instance) ?? .init(instance: id.instance)
-    change.targets.formUnion([id.target, site])
-    change.turns += turns(.max)
-    change.standsSince = max(change.standsSince, history.standsSince)
-    change.end = max(change.end, history.end)
-    change.first = max(change.first, first)
-    change.last = change.end
-    change.isDue = change.isDue || history.isDue
-    latest[id.instance] = change
+    latest[id.instance, default: []].append(
+      .init(
+        instance: id.instance, targets: [id.target, site], turns: turns(.max),
+        standsSince: history.standsSince, end: history.end, first: first, last: history.end,
+        isDue: history.isDue))
     earlier += history.earlierEnds.map { end in
       .init(
         instance: id.instance, targets: [id.target, site], turns: turns(end), standsSince: end,
@@ -61,7 +58,7 @@ struct UndoOrder {
 
   /// Neighbours of one step are one group, which has each task once.
   func groups(in index: PlanIndex) -> [[UndoTurn]] {
-    let sequence = ChangeSequence(latest.values + earlier, stops: stops, in: index)
+    let sequence = ChangeSequence(changes(in: index), stops: stops, in: index)
     var groups: [[UndoTurn]] = []
     for turns in withApplies(sequence.order.filter { !$0.isEmpty }) {
       if groups.last?.first?.task.instance == turns[0].task.instance {
@@ -73,6 +70,28 @@ struct UndoOrder {
     return groups.map { turns in
       Dictionary(turns.map { ($0.task, $0.end) }, uniquingKeysWith: min).map(UndoTurn.init)
         .sorted { $0.task.target < $1.task.target }
+    }
+  }
+
+  /// The tasks of a step are undone together, unless that would put some before a later step that rests on them. That
+  /// happens if a host has caught up with the others only in part.
+  private func changes(in index: PlanIndex) -> [ChangeSequence.Change] {
+    var parts = latest.values + earlier.map { [$0] }
+    while true {
+      let all = parts.map { (whole: ChangeSequence.Change(joining: $0), tasks: $0) }
+        .sorted { $0.whole.end > $1.whole.end }
+      parts = all.indices.flatMap { position -> [[ChangeSequence.Change]] in
+        let (whole, tasks) = all[position]
+        let start = tasks.map(\.end).min() ?? whole.end
+        let between = all[position...].prefix { $0.whole.end > start }.first { other, _ in
+          other.end < whole.end
+            && (other.isBeside(whole) || !other.targets.isDisjoint(with: whole.targets))
+            && index.follows(other.instance, whole.instance)
+        }
+        guard let cut = between?.whole.end else { return [tasks] }
+        return [tasks.filter { $0.end >= cut }, tasks.filter { $0.end < cut }]
+      }
+      if parts.count == all.count { return all.map(\.whole) }
     }
   }
 
@@ -89,6 +108,20 @@ struct UndoOrder {
     let due = Dictionary(grouping: groups.values) { positions[$0[0].task.instance] }
     return order.enumerated().flatMap { position, turns in
       [turns] + (due[position] ?? []).sorted { $0[0].task.step > $1[0].task.step }
+    }
+  }
+}
+
+extension ChangeSequence.Change {
+  /// - Parameter tasks: of one step, and at least one.
+  fileprivate init(joining tasks: [Self]) {
+    self = tasks[0]
+    for task in tasks.dropFirst() {
+      targets.formUnion(task.targets)
+      turns += task.turns
+      (standsSince, end) = (max(standsSince, task.standsSince), max(end, task.end))
+      (first, last) = (max(first, task.first), max(last, task.last))
+      isDue = isDue || task.isDue
     }
   }
 }
