@@ -24,8 +24,9 @@ struct GeneratedRewindTests {
   }
 
   /// In turn: a host lost in every alternative, a drain lifted from a stopped node, a rollback after a failed second drain,
-  /// a choice whose mark does not fit, kept batches that are not named, and a file corrected beside a local action.
-  @Test(arguments: [1745, 2076, 15849, 14569, 3985, 16594] as [UInt64])
+  /// a choice whose mark does not fit, kept batches that are not named, a file corrected beside a local action, and
+  /// a limit that holds up the end of a drain.
+  @Test(arguments: [1745, 2076, 15849, 14569, 3985, 16594, 15813] as [UInt64])
   func onceFoundAFaultAtAStop(seed: UInt64) async throws { try await onceFoundAFault(seed: seed) }
 
   /// A temporary change is reopened, and then found to be needless without an attempt.

@@ -107,9 +107,11 @@ package struct NextCommands: Sendable {
     func isDeferred(_ id: TaskID) -> Bool {
       Participation(of: id, for: .followUp, in: state) == .deferred
     }
+    let ending = Set(state.tasks(where: \.isBeingUndone).map(\.id.instance))
     return state.inFlight.contains { state.attempts[$0].map { !isDeferred($0.task) } == true }
       && !state.tasks.values.contains {
-        state.isRollingBack($0.id) && $0.phase != .toCome && !$0.isUndoneWell && isDeferred($0.id)
+        (state.isRollingBack($0.id) || ending.contains($0.id.instance)) && $0.phase != .toCome
+          && !$0.isUndoneWell && isDeferred($0.id)
       }
   }
 

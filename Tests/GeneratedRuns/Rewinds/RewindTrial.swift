@@ -222,8 +222,8 @@ package struct RewindTrial {
     return nil
   }
 
-  /// A run may be beyond saving because its runbook is, or because the operator has kept what does not fit and a
-  /// point of no return bars the way back.
+  /// A run may be beyond saving because its runbook is, or because the operator has kept what does not fit: by
+  /// skipping its rollback, or behind a point of no return.
   private mutating func judgeGivingUp(at screen: PrintedScreen) async throws {
     let affected = oracle.affected
     if file.chores.contains(where: { $0.kind == .require && affected.contains($0.id) }) { return }
@@ -231,6 +231,7 @@ package struct RewindTrial {
     {
       return
     }
+    if screen.hasActed, screen.says("skipped its rollback"), !oracle.waived.isEmpty { return }
     let canSucceed = try await SimulatedRewinds.freshRun(of: oracle.runbook).hasSucceeded
     if canSucceed || !screen.hasActed { oracle.add(.deadEnd, "no printed command leads on") }
   }
