@@ -274,6 +274,30 @@ class Docker(AnyEngine, Inventoried):
         self.place.reprise("rollback", "r", "--yes")
         self.assertEqual(self.sh("cat /srv/conf"), "old\n")
 
+    def test_plan_and_run_warn_of_a_backup_that_its_file_outlives(self):
+        def warns(*words):
+            return "once the container is replaced" in self.place.reprise(*words, warnings=True)
+
+        self.start()
+        self.recreate()
+        self.sh("umask 022; echo old >/srv/conf")
+        (self.place.runbooks / "tree").mkdir()
+        (self.place.runbooks / "tree/conf").write_text("new\n")
+        for owner, action, is_apart in (
+            ("nobody", 'write "/srv/conf" { content "new" }', True),
+            ("nobody", 'upload "tree/" to "/srv/"', True),
+            ("nobody", 'write "/etc/conf" { content "new" }', False),
+            ("root", 'write "/srv/conf" { content "new" }', False),
+        ):
+            self.sh(f"chown {owner} /srv")
+            self.place.write("r", f"step a on boxes {{ {action} }}")
+            said = [
+                warns("plan", "r", "--json"),
+                warns("run", "r"),
+                warns("rollback", "r", "--yes"),
+            ]
+            self.assertEqual(said, [is_apart, is_apart, False], action)
+
     def test_zombies_do_not_grow_with_the_steps(self):
         self.start()
         step = "on boxes { run `sleep 0.2` check `true` rollback `:` timeout 1m }"

@@ -115,7 +115,7 @@ struct FileDifference {
     for (index, line) in lines.enumerated() where !line.hasPrefix("@") {
       let isRemark = line.hasPrefix("\\")
       if isNear[index], isApart, !isRemark { result.append("@@ -\(old) +\(new) @@") }
-      if isNear[index] || isRemark && index == 0 { result.append(line) }
+      if isNear[index] || isRemark && !line.hasPrefix("\\ No newline") { result.append(line) }
       isApart = !isNear[index]
       if !isRemark, !line.hasPrefix("+") { old += 1 }
       if !isRemark, !line.hasPrefix("-") { new += 1 }

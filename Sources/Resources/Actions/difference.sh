@@ -106,7 +106,14 @@ reprise_foresee() {
     exit 77
   fi
   if [ -e "$_file" ]; then reprise_foresee_obstacles; fi
+  if [ -n "${reprise_in_container-}" ]; then reprise_foresee_backup; fi
   exit 1
+}
+
+reprise_foresee_backup() {
+  _store=$(reprise_volume_store) || _store=
+  if [ -n "$_store" ] && { reprise_is_own "$_store" || [ -w "${_store%/*}" ]; }; then return 0; fi
+  reprise_warn_of_backup "${XDG_STATE_HOME:-${HOME-}/.local/state}/reprise/kept-files" '\ '
 }
 
 # Refuses what the action would refuse, as far as that is known without creating a file.

@@ -503,6 +503,17 @@ reprise_volume_store() (
   fi
 )
 
+# Warns, after the prefix $2, if reprise_path is on a volume and its backup directory $1 is not. VolumeBackups.swift
+# looks for these words.
+#
+# Root has no place on another user's volume. A directory that the owner can't read breaks pg_basebackup. One that the
+# owner can write, as after an entrypoint's `chown -R`, would tell root what to restore and where.
+reprise_warn_of_backup() {
+  if [ -n "${reprise_in_container-}" ] && (reprise_find_volume "$reprise_path") && ! (reprise_find_volume "$1"); then
+    printf '%s\n' "${2-}Backup not on the volume: no rollback once the container is replaced."
+  fi
+}
+
 # Sets _store to this user's backup directory. Creates it if $1 is not empty.
 reprise_find_store() {
   # A volume outlives the container, and with it the home.

@@ -120,6 +120,7 @@ reprise_upload_tree() {
     echo "$reprise_local changed or was damaged during the upload; nothing was installed" >&2
     exit 74
   fi
+  reprise_warn_of_backup "$_tree"
   reprise_owe "$reprise_path" changed
   # The lots read their contents from descriptor 4, one after the other.
   exec 4< "$_tree/archive"

@@ -265,6 +265,9 @@ import Synchronization
     if case .journalFailed(.damaged) = end {
     } else {
       evidence = await session.store.evidence(of: state)
+      if let warning = await VolumeBackups.warning(for: state, in: session.store) {
+        Output.error.write("warning: \(warning)\n")
+      }
       if state.binding.command != nil, !manner.isJSON {
         let folded = try? await FoldedOutput(state, in: session.store).lines(manner.commands)
         manner.output.write((folded ?? ["The hosts' output can't be read from the state."]).rendered(manner.style))

@@ -1,0 +1,34 @@
+import RunbookCore
+import RunbookEngine
+import RunbookReport
+
+/// Finds the changes on a volume that will outlive their backups.
+package enum VolumeBackups {
+  /// As `reprise_warn_of_backup` prints it.
+  private static let notice: String = "Backup not on the volume:"
+  /// Only the output of a `validate` can be long before it.
+  private static let mostBytes: Int = 64 << 10
+
+  @MainActor package static func warning(for state: RunState, in store: any RunStore) async
+    -> String?
+  {
+    guard state.binding.hosts.contains(where: { $0.containerClient != nil }),
+      state.hasSomethingToUndo
+    else { return nil }
+    var found: [TaskID] = []
+    for id in state.keeping where state.isContainer(state.site(of: id)) {
+      for key in state.tasks[id]?.attempts ?? [] {
+        let pieces = try? await store.output(
+          of: state.runID, key: key, .output, from: OutputPosition(), limit: mostBytes)
+        var text: [UInt8] = []
+        for case .bytes(let bytes, _) in pieces ?? [] { text += bytes }
+        if String(decoding: text, as: UTF8.self).contains(notice) { found.append(id) }
+      }
+    }
+    if found.isEmpty { return nil }
+    let tasks = Words.list(found.withoutRepeats.map(\.description), most: 4)
+    return "\(Printable.text(tasks)) can't be rolled back once the container is replaced: "
+      + "the files are on a volume, but their backups are not. "
+      + "To keep them there, write as the volume's owner"
+  }
+}
