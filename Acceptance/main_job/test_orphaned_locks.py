@@ -79,3 +79,20 @@ def test_nothing_is_freed_while_an_action_may_be_alive_on_any_host(desk, lock):
     other.open("finish")
     eventually(lambda: "freed the lock" in desk.reprise(*unlock, status=None))
     assert not files(lock)
+
+
+def test_nothing_is_freed_while_a_local_step_is_alive(desk, lock):
+    desk.add_hosts("db-1")
+    hold = desk.directory / "hold"
+    desk.write_steps(
+        f"""lock "{lock}" on db
+        step long {{ run `touch {hold}; while [ -e {hold} ]; do sleep 0.1; done` rollback `:` }}"""
+    )
+    desk.kill_when(hold.exists, "run", "work", *desk.login)
+    holder = desk.json("runs")[0]["run"]
+    unlock = ("unlock", holder, "--state=new", "--inventory=runbooks/hosts.txt", *desk.login)
+    assert "this machine" in desk.reprise(*unlock, status=76)
+    assert files(lock)
+    hold.unlink()
+    eventually(lambda: "can't check" in desk.reprise(*unlock, status=None, warnings=True))
+    assert not files(lock)

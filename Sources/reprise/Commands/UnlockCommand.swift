@@ -17,8 +17,8 @@ struct UnlockCommand: Command {
       Use this after the holder's state was lost, as with a cancelled CI job. If the state still \
       exists, use `reprise close` there. Nothing is undone.
 
-      Frees nothing, and exits with 76, while an action of the holder is running on any of the \
-      hosts. It can't tell whether the holder is waiting for a person or running a local step. \
+      Frees nothing, and exits with 76, while an action of the holder is running on the hosts or \
+      here. It can't see a holder that is waiting, or local steps elsewhere. \
       Log in as the account that took the locks. Freeing them is recorded as a run.
       """)
   static let isOutputOnly: Bool = false
@@ -52,16 +52,12 @@ struct UnlockCommand: Command {
       common: common, hosts: login, driving: driving, confirmsAll: false, isJSON: json)
     var found: [(host: Host, lock: HostLock)] = []
     var busy: [String] = []
-    let visited = await HostVisits(hosts: login, common: common, purpose: "unlock").forEach(
-      places.map(Destination.remote)
-    ) {
+    let visits = HostVisits(hosts: login, common: common, purpose: "unlock")
+    let visited = await visits.forEach(places.map(Destination.remote)) {
       (place, inquiry) throws(TransportError) in
       guard let host = place.host else { return }
       found += try await HostLock.all(of: holder, on: inquiry).map { (host, $0) }
-      let running = try await RemoteState.running(inquiry)
-      if running.contains(where: { $0 == holder || $0.hasPrefix(holder + "-") }) {
-        busy.append(host.name)
-      }
+      if try await isAtWork(on: inquiry) { busy.append(host.name) }
     }
     guard visited == .done else {
       return refuse(
@@ -72,7 +68,14 @@ struct UnlockCommand: Command {
       manner.output.write("Run \(holder) holds no lock on \(Words.list(places.map(\.name))).\n")
       return .done
     }
+    let here = await visits.forEach([.local]) { (_, inquiry) throws(TransportError) in
+      if try await isAtWork(on: inquiry) { busy.append("this machine") }
+    }
     if let status = try await refusal(of: found, busy: busy, store) { return status }
+    let unseen = here == .done ? " on another machine or account" : ""
+    Output.error.write(
+      "warning: can't check whether \(Printable.text(found[0].lock.who)), is waiting, "
+        + "or running a local step\(unseen)\n")
     let runbook = try CommandRunbook(
       HostLock.removal(of: found.map(\.lock)), titled: "unlock \(holder)",
       on: found.map(\.host).withoutRepeats)
@@ -100,6 +103,10 @@ struct UnlockCommand: Command {
       on: pattern, in: place.site, inventory: inventory,
       environment: environment.name.map(Environment.named))
     return (sample.hosts, environment.completing(hosts))
+  }
+
+  @MainActor private func isAtWork(on host: HostInquiry) async throws(TransportError) -> Bool {
+    try await RemoteState.running(host).contains { $0 == holder || $0.hasPrefix(holder + "-") }
   }
 
   @MainActor private func refusal(
