@@ -49,8 +49,8 @@ class PlaceTest(ServedTest):
         client.chmod(0o755)
         self.place.environment["PATH"] = f"{client.parent}:/usr/bin:/bin"
 
-    def shown(self):
-        return json.loads(self.reprise("hosts", "r", "--json"))["hosts"][0]
+    def shown(self, *words):
+        return json.loads(self.reprise("hosts", "r", "--json", *words))["hosts"][0]
 
 
 class TwoDaemonsTest(PlaceTest):

@@ -145,6 +145,16 @@ class TwoDaemons(TwoDaemonsTest):
         self.reprise("resume", "r", "--yes")
         self.assert_staging_has("changed\n")
 
+    def test_hosts_asks_a_remote_client_on_request(self):
+        variables = [f"{name}={self.environment[name]}" for name in ("PATH", "DOCKER_CONFIG")]
+        machine = Host(self.place, "machine", " ".join(variables))
+        self.inventory("docker", reprise_via=f"127.0.0.1:{machine.port}")
+        self.assertIn("--connect", self.reprise("hosts", "r"))
+        login = ("--identity=key", "--known-hosts=known")
+        self.assertNotIn("endpoint", self.shown(*login))
+        shown = self.shown("--connect", *login)
+        self.assertEqual((shown["endpoint"], shown.get("sshEndpoint")), (self.staging.socket, None))
+
     def test_an_inventory_chooses_the_daemon(self):
         self.docker("context", "use", "prod")
         for columns in (
@@ -231,6 +241,15 @@ class Kubernetes(PlaceTest):
 
 
 class Aliases(TwoMachinesTest):
+    def test_where_an_alias_leads_is_shown(self):
+        endpoint = f"127.0.0.1 port {self.first.port}"
+        (host,) = json.loads(self.reprise("hosts", "r", "--json"))["hosts"]
+        self.assertEqual(host.get("sshEndpoint"), endpoint)
+        self.assertIn(endpoint, self.reprise("plan", "r", "--identity=key", "--known-hosts=known"))
+        self.assertIn(endpoint, self.start(status=75))
+        self.point_at(self.second.port)
+        self.assertIn(endpoint, self.reprise("show", "r"))
+
     def test_a_rollback_does_not_follow_an_alias_to_another_machine(self):
         self.start("--yes")
         self.point_at(self.second.port)

@@ -12,6 +12,13 @@ package enum HostPlaces {
     return await MachinePlaces.resolve(containers, access)
   }
 
+  /// What this machine can tell without contacting a host.
+  package static func local(_ binding: Binding, _ access: HostAccess) async throws(CommandError)
+    -> Binding
+  {
+    await MachinePlaces.resolve(try ContainerPlaces.local(binding), access)
+  }
+
   /// For an edit of a run. Only a host whose row says something new is resolved again.
   ///
   /// - Parameter runsPrograms: if false, such a host gets no place.

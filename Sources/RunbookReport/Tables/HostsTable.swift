@@ -14,7 +14,7 @@ package struct HostsTable {
 
   package init(_ plan: Plan, _ binding: Binding) {
     let hosts = Dictionary(binding.hosts.map { ($0.name, $0) }) { first, _ in first }
-    places = PlaceText.lines(binding.hosts)
+    places = PlaceText.lines(binding.hosts, most: .max)
     groups = plan.groups.map { declared in
       let members = binding.groups[declared.id] ?? []
       return Group(
@@ -59,6 +59,7 @@ package struct HostsTable {
           ("name", host.name), ("address", host.address), ("user", host.user), ("port", host.port),
           ("connection", host.route?.description), ("endpoint", host.containerPlace?.endpoint),
           ("context", host.containerPlace?.context), ("namespace", host.containerPlace?.namespace))
+        $0.fields(("sshEndpoint", PlaceText.aliasEndpoint(of: host)))
       }
     }
   }

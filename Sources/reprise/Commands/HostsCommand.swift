@@ -13,12 +13,14 @@ struct HostsCommand: Command {
       reprise hosts rolling-restart
       reprise hosts rolling-restart --inventory production.ini --json
 
-      No host is contacted. A user or port shown as - is left to your SSH configuration.
+      Only --connect contacts hosts. A user or port shown as - is left to your SSH configuration.
       """)
 
   @Argument(help: "A runbook name, or a path ending in .runbook.")
   var name: String
   @Flag(help: "One JSON object per group (\(Documents.json)).") var json: Bool = false
+  @Flag(help: "Ask remote container clients where they lead.") var connect: Bool = false
+  @OptionGroup(visibility: .hidden) var hosts: HostOptions
   @OptionGroup var environment: EnvironmentOption
   @OptionGroup var given: InputOptions
   @OptionGroup var limit: LimitOption
@@ -28,16 +30,26 @@ struct HostsCommand: Command {
   @MainActor func execute() async throws(CommandError) -> ExitStatus {
     let placed = try environment.load(name, in: place.directory, given)
     let loaded = placed.loaded
-    let binding = try ContainerPlaces.local(select(placed))
+    let (selected, access) = (try select(placed), environment.completing(hosts).access)
+    let binding =
+      connect
+      ? try await HostPlaces.resolve(selected, access)
+      : try await HostPlaces.local(selected, access)
     let table = HostsTable(loaded.plan, binding)
     if json {
       for line in table.json { Output.standard.write(line + "\n") }
     } else if loaded.plan.groups.isEmpty {
       Output.standard.write("\(loaded.plan.name) has no groups: it runs on this machine.\n")
     } else {
-      Output.standard.write(table.lines.rendered(common.style))
+      Output.standard.write((table.lines + unasked(binding)).rendered(common.style))
     }
     return .done
+  }
+
+  private func unasked(_ binding: Binding) -> [Line] {
+    let names = binding.hosts.filter { $0.containerClient?.machine != nil }.map(\.name)
+    if connect || names.isEmpty { return [] }
+    return [Line("Where:  \(Words.list(names, most: 4)): add --connect to ask the remote client")]
   }
 
   private func select(_ placed: EnvironmentOption.Placed) throws(CommandError) -> Binding {

@@ -122,7 +122,8 @@ struct RunCommand: Command {
     if queue { return try await leave(session) }
     let run = WatchedRun(
       session: session, expected: earlier.lengths,
-      introduction: PlaceText.lines(resolved.hosts) + LimitText.lines(loaded.plan, binding),
+      introduction: PlaceText.lines(resolved.hosts.filter { $0.containerClient != nil })
+        + LimitText.lines(loaded.plan, binding),
       refused: { await record(.journal($0)) })
     return try await run.drive(manner)
   }
