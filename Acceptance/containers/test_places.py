@@ -155,6 +155,15 @@ class TwoDaemons(TwoDaemonsTest):
         shown = self.shown("--connect", *login)
         self.assertEqual((shown["endpoint"], shown.get("sshEndpoint")), (self.staging.socket, None))
 
+    def test_gc_visits_the_place_of_a_queued_run(self):
+        self.place.write("r", 'step s on boxes { write "/etc/passwd" { line "# new" } }')
+        self.reprise("run", "r", "--queue")
+        self.reprise("resume", "r")
+        self.docker("context", "use", "prod")
+        self.reprise("gc", "--older-than=0")
+        self.assertEqual(self.staging.sh(self.name, "find /root -name passwd"), "")
+        self.assert_staging_has("")
+
     def test_an_inventory_chooses_the_daemon(self):
         self.docker("context", "use", "prod")
         for columns in (

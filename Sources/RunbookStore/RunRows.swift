@@ -35,14 +35,20 @@ struct RunRows {
   }
 
   func bindings() throws -> [Binding] {
-    let adopted = try db.all(
+    let events = try db.all(
       """
       SELECT body FROM event
-      WHERE run = ? AND substr(body, 1, 18) = CAST('{"event":"adopted"' AS BLOB)
+      WHERE run = ? AND (substr(body, 1, 18) = CAST('{"event":"adopted"' AS BLOB)
+        OR substr(body, 1, 25) = CAST('{"event":"placesResolved"' AS BLOB))
+      ORDER BY sequence
       """, number
     ) { try EventCoding.decode($0.bytes(0)) }
-    return [try source().0.decodedBinding()]
-      + adopted.compactMap { if case .adopted(let adoption) = $0 { adoption.binding } else { nil } }
+    var bindings: [Binding] = [try source().0.decodedBinding()]
+    for event in events {
+      if case .adopted(let adoption) = event { bindings.append(adoption.binding) }
+      if case .placesResolved(let hosts) = event { bindings[bindings.count - 1].place(hosts) }
+    }
+    return bindings
   }
 
   static func head(_ number: Int, _ db: any Database) throws -> StoredHead? {
