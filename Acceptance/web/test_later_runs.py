@@ -66,6 +66,15 @@ class LaterRuns(ServedTest):
             self.place.reprise("resume", run["run"], "--approve=go")
         self.assertEqual(self.current(), "2")
 
+    def test_a_run_that_was_copied_away_is_not_offered_for_a_rollback_here(self):
+        self.place.write("work", "input v: int " + LOCK + SWITCH)
+        for version in (1, 2, 3):
+            self.place.reprise("run", "work", f"--input=v={version}")
+        last, copied, first = (run["run"] for run in self.place.runs())
+        self.place.reprise("copy", copied, "--to=elsewhere")
+        self.assertNotIn(f"rollback {copied}", self.place.reprise("rollback", last))
+        self.assertIn("/elsewhere", self.place.reprise("rollback", first, status=75))
+
     def test_work_that_was_undone_does_not_count(self):
         old, new = self.overtake(LOCK + SWITCH)
         self.place.reprise("rollback", new)

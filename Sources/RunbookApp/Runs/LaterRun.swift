@@ -8,6 +8,8 @@ package struct LaterRun: Sendable {
   package let summary: RunSummary
   package let locks: [String]
   package let files: [String]
+  /// The state that has the run now. This one can neither undo it, nor see that it was undone.
+  var copiedTo: String?
 
   /// The newest of those whose changes are still in place. A run that holds one of the locks now keeps the rollback
   /// from starting anyway, so then there are none.
@@ -94,7 +96,7 @@ package struct LaterRun: Sendable {
       if !shared.isEmpty || !files.isEmpty {
         found.append(
           LaterRun(
-            summary: run, locks: shared, files: Set(files).sorted()))
+            summary: run, locks: shared, files: Set(files).sorted(), copiedTo: state.copiedTo))
       }
     }
     return found
@@ -115,7 +117,10 @@ package struct LaterRun: Sendable {
       locks.isEmpty
       ? nil : words("held the lock ", "a tenu le verrou ") + words.list(locks.map { "\"\($0)\"" })
     let changed = files.isEmpty ? nil : words("changed ", "a modifié ") + words.list(files, most: 3)
-    return [held, changed].compactMap(\.self).joined(separator: "; ")
+    let copied = copiedTo.map {
+      words("only its copy in \($0) can be undone", "seule sa copie dans \($0) peut être défaite")
+    }
+    return [held, changed, copied].compactMap(\.self).joined(separator: "; ")
   }
 
   /// Each is a file, a directory, or the pattern of a `stash`.

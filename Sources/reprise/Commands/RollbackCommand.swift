@@ -156,8 +156,10 @@ struct RollbackCommand: Command {
       $0.identity == run.identity && $0.notStarted == nil && $0.started < run.started && $0.owner == nil
         && ![.ended(.rolledBack), .ended(.closed)].contains($0.state) && $0.eventCount <= 100_000
     }
-    for candidate in earlier.prefix(20)
-    where try await store.state(of: candidate.id).hasSomethingToUndo { return candidate }
+    for candidate in earlier.prefix(20) {
+      let state = try await store.state(of: candidate.id)
+      if state.hasSomethingToUndo, state.copiedTo == nil { return candidate }
+    }
     return nil
   }
 }
