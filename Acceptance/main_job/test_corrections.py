@@ -212,3 +212,20 @@ def test_a_stored_run_still_names_the_upload_that_it_kept(desk):
     assert kept["files"] == ["/tmp/reprise-kept-run/payload"]
     report = json.loads(desk.reprise("report", "kept", "--format=json"))
     assert report["fromBeforeCorrection"] == ["copy"]
+
+
+def test_a_refused_resume_leads_back_into_a_phase_that_was_rolled_back(desk):
+    (host,) = desk.add_hosts("a")
+    desk.write_steps("""
+step first on db { run `note first` rollback `note unfirst` }
+phase second {
+  on failure rollback
+  step try on db { run `test -e ~/ready; note try` rollback `true` }
+}
+""")
+    desk.run(status=1)
+    (host.home / "ready").touch()
+    refusal = desk.reprise("resume", "work", status=64).replace("`", "\n")
+    screen = desk.reprise(*printed(refusal, "--rewind-to"), status=75)
+    desk.reprise(*printed(screen, "--rewind-to"))
+    assert host.notes() == ["first", "try"]

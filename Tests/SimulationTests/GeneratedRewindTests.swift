@@ -29,6 +29,10 @@ struct GeneratedRewindTests {
   @Test(arguments: [1745, 2076, 15849, 14569, 3985, 16594, 15813] as [UInt64])
   func onceFoundAFaultAtAStop(seed: UInt64) async throws { try await onceFoundAFault(seed: seed) }
 
+  /// After a kept edit, a second batch was drained: going forward, in a rollback, and in a rewind.
+  @Test(arguments: [39847, 48757, 58257] as [UInt64])
+  func onceDrainedTooManyHosts(seed: UInt64) async throws { try await onceFoundAFault(seed: seed) }
+
   /// A temporary change is reopened, and then found to be needless without an attempt.
   @Test func anEarlierRollbackIsNotTakenForTheLatest() async throws {
     let report = try await EffectTrial.run(seed: 1573)

@@ -73,14 +73,29 @@ package struct RewindPlan: Sendable {
       !id.batch.isEmpty && stretch.starts.contains { $0.batch.starts(with: id.batch) }
         && !slots.isDisjoint(with: Forgetting.slots(of: id, in: state))
     }.map(\.instance)
-    // Old and new steps must not share one drain: the old `stop` may have no `start` in the new version.
-    let drains = stretch.surroundingChanges(in: state)
-    let outdated = state.corrections.outdatedTasks.filter { id in
-      state.tasks[id]?.isTouched == true && index.step(id.step)?.canBeUndone == true
-        && drains.contains { index.isMade(id.instance, inside: $0) }
-        && state.isBeyond(state.barrier(), id.instance)
-    }.map(\.instance)
-    let wider = stretch.extended(to: closed + blocks + overwritten + outdated)
+    let wider = stretch.extended(
+      to: closed + blocks + overwritten + keptWork(beside: stretch, in: state))
     return Set(wider.starts) == Set(stretch.starts) ? stretch : closure(of: wider, in: state)
+  }
+
+  /// Where a rewind that ends inside a drain must go instead, because of changes kept from before a correction.
+  private static func keptWork(beside stretch: Stretch, in state: RunState) -> [Instance] {
+    let (index, drains) = (state.index, stretch.surroundingChanges(in: state))
+    if drains.isEmpty { return [] }
+    let kept = Set(
+      state.corrections.outdatedTasks.filter {
+        state.tasks[$0]?.isTouched == true && index.step($0.step)?.canBeUndone == true
+      }.map(\.instance))
+    // Old and new steps must not share one drain: the old `stop` may have no `start` in the new version.
+    let inside = kept.filter { place in drains.contains { index.isMade(place, inside: $0) } }
+    // A batch that is out of service must be back before later ones are drained.
+    let blocking = Set(state.owedAtEnd.map(\.instance)).intersection(drains).filter { drain in
+      kept.contains {
+        !$0.batch.starts(with: drain.batch) && index.follows($0, drain)
+          && index.isMade(Instance($0.path, batch: drain.batch), inside: drain)
+      }
+    }
+    let barrier = state.barrier()
+    return inside.union(blocking).filter { state.isBeyond(barrier, $0) }
   }
 }

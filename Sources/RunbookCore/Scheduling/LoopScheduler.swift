@@ -97,6 +97,7 @@ struct LoopScheduler {
       let newest = tasks.max(by: { $0.endOrder ?? 0 < $1.endOrder ?? 0 })?.id.instance
     else { return false }
     return !waiting.contains { state.index.follows($0.id.instance, newest) }
+      && !tasks.contains { $0.isBeingUndone || $0.isUndoneBadly }
       && !state.owedAtEnd.contains { $0.batch.starts(with: scope.batch) }
       && state.tasks.keys.contains { state.index.follows($0.instance, scope) }
   }

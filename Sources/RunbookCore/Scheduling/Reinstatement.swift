@@ -119,7 +119,7 @@ struct Reinstatement {
   }
 
   /// A temporary change is held from the first turn inside it to the last. In between it is lifted only where the
-  /// run had lifted it, as before a correction added steps to finished batches.
+  /// run had done without it, as before a correction added steps to finished batches.
   private static func isNeeded(
     _ group: [TaskID], by queue: ArraySlice<[UndoTurn]>, _ state: RunState
   ) -> Bool {
@@ -146,7 +146,8 @@ struct Reinstatement {
       state.attempts[$0].map { $0.mayHaveActed && $0.task.batch.starts(with: change.batch) } == true
     }.compactMap(\.ordinal).filter { $0 > last }
     let end = min(first, rewound.min() ?? .max)
-    return !ordinals(group, .rollback).contains { last < $0 && $0 < end }
+    let gaps = ordinals(group, .rollback) + ordinals(group, .forward).sorted().prefix(1)
+    return !gaps.contains { last < $0 && $0 < end }
   }
 
   /// The tasks of each step together, in the order of the runbook.

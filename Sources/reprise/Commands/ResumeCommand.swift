@@ -198,9 +198,11 @@ struct ResumeCommand: Command {
         help: "start again with `\(manner.commands.beginAnew(state))`")
     case .failure(.isDeadEnd):
       let state = try await store.state(of: summary.id)
+      let rewind = RunSituation(asJournaled: state).next.alternatives.first { if case .rewind = $0 { true } else { false } }
+      let retry = rewind.map { "try that part again with `\(manner.commands.text(of: $0, state))`, " } ?? ""
       throw CommandError.usage(
         "run \(summary.id) can't continue: the failed part was rolled back, so later steps can't start",
-        help: "undo the rest with `\(manner.commands.rollback(summary.id))`, or start again with "
+        help: retry + "undo the rest with `\(manner.commands.rollback(summary.id))`, or start again with "
           + "`\(manner.commands.beginAnew(state))`")
     case .failure(.noSuchDoubt(let name, let doubts)):
       throw CommandError.nothingToDecide(name, run: summary.id, doubts: doubts)

@@ -48,6 +48,8 @@ struct RewindOracle {
   ) {
     if command.rewinds || command.verb == "rollback" { mayUndo = true }
     if command.readsRunbook { adopt(file, isRewinding: command.rewinds) }
+    // An upload fails, without a script, if its file differs from what other hosts have got.
+    if runbook.payload != file.payload { hasSeenFailure = true }
     runbook.payload = file.payload
     outages.leftBehind.formUnion(command.hosts(of: "--without"))
     // Without a correction, `--accept` settles a doubt or repeats a check, and waives nothing.

@@ -208,7 +208,9 @@ package struct RewindTrial {
     var withoutPayload = file
     withoutPayload.payload = old.payload
     if withoutPayload == old, choices.chance(1, in: 3) {
-      return try await type(RewindCommand("resume test"))
+      let screen = try await type(RewindCommand("resume test"))
+      // That refusal repeats the commands of the last screen.
+      return screen.says("isDeadEnd") ? nil : screen
     }
     let inputs = file.givenInputs.map { " --input \($0)=\($1)" }.sorted().joined()
     let screen = try await type(RewindCommand("resume test --adopt --yes" + inputs))
