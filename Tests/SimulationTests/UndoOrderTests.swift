@@ -244,6 +244,21 @@ struct UndoOrderTests {
     #expect(actions.filter { $0.hasSuffix("db1") } == ["restore@db1", "discard@db1"])
   }
 
+  @Test func theHostsOfAStepGoBackTogetherWhereTheyCan() async throws {
+    world.fail("stop@db2")
+    let run = try world.simulate(
+      """
+      on failure continue
+      step stop on db { run `stop` rollback `start` } step swap on db { run `swap` rollback `unswap` }
+      step conf on db where name == "db1" { run `conf` rollback `unconf` }
+      """, hosts: 2)
+    _ = try await run.drive()
+    world.fail()
+    _ = try await run.drive()
+    let actions = try await world.actions { _ = try await run.rollBack() }
+    #expect(actions.map { $0.dropLast(4) } == ["unconf", "unswap", "unswap", "start", "start"])
+  }
+
   @Test func nothingRestsOnAnAttemptThatFailed() async throws {
     world.fail("add a@db1", "healthy@db1")
     let run = try world.simulate(

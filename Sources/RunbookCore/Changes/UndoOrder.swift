@@ -58,9 +58,11 @@ struct UndoOrder {
 
   /// Neighbours of one step are one group, which has each task once.
   func groups(in index: PlanIndex) -> [[UndoTurn]] {
-    let sequence = ChangeSequence(changes(in: index), stops: stops, in: index)
+    let changes = changes(in: index)
+    var order = ChangeSequence(changes, stops: stops, in: index).order.filter { !$0.isEmpty }
+    if changes.count > latest.count + earlier.count { order = Self.rejoining(order, in: index) }
     var groups: [[UndoTurn]] = []
-    for turns in withApplies(sequence.order.filter { !$0.isEmpty }) {
+    for turns in withApplies(order) {
       if groups.last?.first?.task.instance == turns[0].task.instance {
         groups[groups.count - 1] += turns
       } else {
@@ -83,7 +85,7 @@ struct UndoOrder {
       parts = all.indices.flatMap { position -> [[ChangeSequence.Change]] in
         let (whole, tasks) = all[position]
         let start = tasks.map(\.end).min() ?? whole.end
-        let between = all[position...].prefix { $0.whole.end > start }.first { other, _ in
+        let between = all[position...].lazy.prefix { $0.whole.end > start }.first { other, _ in
           other.end < whole.end
             && (other.isBeside(whole) || !other.targets.isDisjoint(with: whole.targets))
             && index.follows(other.instance, whole.instance)
@@ -93,6 +95,28 @@ struct UndoOrder {
       }
       if parts.count == all.count { return all.map(\.whole) }
     }
+  }
+
+  /// The newer part of a step waits for the older one if only later steps on other hosts lie between them. Its rollback
+  /// may need all hosts at once, like the start of a cluster.
+  private static func rejoining(_ order: [[UndoTurn]], in index: PlanIndex) -> [[UndoTurn]] {
+    var reversed: [[UndoTurn]] = []
+    var positions: [Instance: Int] = [:]
+    for turns in order.reversed() {
+      let (place, targets) = (turns[0].task.instance, Set(turns.map(\.task.target)))
+      if turns[0].end == .max, let older = positions[place],
+        reversed[(older + 1)...].reversed().allSatisfy({
+          index.follows($0[0].task.instance, place)
+            && targets.isDisjoint(with: $0.map(\.task.target))
+        })
+      {
+        reversed[older] += turns
+      } else {
+        if turns[0].end == .max { positions[place] = reversed.count }
+        reversed.append(turns)
+      }
+    }
+    return reversed.reversed()
   }
 
   /// An `apply` follows the last of its files, before any other step.
