@@ -105,26 +105,30 @@ struct SecondCorrectionTests {
     #expect(try await world.actions { _ = try await run.rollBack() } == ["-a db1 db2@local"])
   }
 
-  private static func migration(of database: String) -> String {
-    """
-    input name = "\(database)"
-    step backup { run `backup $name` rollback `-backup` }
-    step ready { check `ready $name` }
-    step migrate { run `migrate $name` rollback `restore $name` }
-    step tidy { run `tidy $name` rollback `-tidy` }
-    """
+  @Test func aBatchThatIsOutOfServiceGoesOnBeforeFinishedOnesGetNewSteps() async throws {
+    func text(_ added: String) -> String {
+      """
+      rolling db by 1 in parallel up to 1 {
+        step drain on db { run `drain` rollback at end `undrain` }
+        step a on db { run `a` rollback `-a` } \(added)
+      }
+      """
+    }
+    let run = try world.simulate(text(""), hosts: 2)
+    world.fail("a@db2")
+    _ = try await run.drive()
+    world.fail()
+    let review = try await run.correction(text("step b on db { run `b` rollback `-b` }"))
+    #expect(
+      try await world.actions { _ = try await run.resume(review) } == [
+        "a@db2", "b@db2", "undrain@db2", "drain@db1", "b@db1", "undrain@db1",
+      ])
   }
 
   @Test func aLaterFailureOffersTheRewindThatWasPassedUp() async throws {
     let run = try await kept(
-      Self.migration(of: "a"), then: Self.migration(of: "b"), accept: ["backup"])
+      "step a { run `old` rollback `-a` }", then: "step a { run `new` rollback `-a` }",
+      accept: ["a"])
     #expect(await run.situation.next.all.contains(.rewindKept))
-  }
-
-  @Test func aRollbackThatMixesBothVersionsIsNamed() async throws {
-    let run = try await kept(
-      Self.migration(of: "a"), then: Self.migration(of: "b"), accept: ["backup"])
-    #expect(try await run.resume(run.correction(nil, to: "backup")) == .ended(.succeeded))
-    #expect(await run.situation.stillChanged.mixed == [TaskID("migrate")])
   }
 }

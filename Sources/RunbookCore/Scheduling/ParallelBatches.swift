@@ -65,11 +65,12 @@ struct ParallelBatches {
   }
 
   /// Finds out where the batches stand. One that a resume retries waits for a place, like a new one. So do finished
-  /// ones to which a correction has added steps.
+  /// ones to which a correction has added steps. Those with a temporary change in effect get the first places.
   private func survey(_ pass: inout SchedulingPass, _ body: LoopScheduler.Body) -> Window {
     var window: Window = Window()
     var free: Int = places(in: pass.state)
     var resting: [(position: Int, lastAttempt: Int)] = []
+    var outOfService: [Int] = []
     let owed: Set<TaskID> = Set(pass.state.owedAtEnd)
     for (position, iteration) in (pass.state.iterations[loop.instance] ?? []).enumerated() {
       let scope: Instance = loop.instance.iteration(at: position)
@@ -92,7 +93,12 @@ struct ParallelBatches {
           pass.state.tasks[$0]
         }
         if !hasBegun || loop.hasFailed(scope, pass.state) {
-          window.waiting.append(position)
+          if tasks.contains(where: { owed.contains($0.id) }) {
+            outOfService.append(position)
+            free -= 1
+          } else {
+            window.waiting.append(position)
+          }
         } else if tasks.contains(where: { $0.outcome == nil || owed.contains($0.id) }) {
           window.underway.append(position)
           free -= 1
@@ -103,7 +109,8 @@ struct ParallelBatches {
     }
     let latest: [Int] = resting.sorted { $0.lastAttempt > $1.lastAttempt }.map(\.position)
     window.underway = (window.underway + latest.prefix(max(0, free))).sorted()
-    window.waiting = (window.waiting + latest.dropFirst(max(0, free))).sorted()[...]
+    window.waiting = ArraySlice(
+      outOfService + (window.waiting + latest.dropFirst(max(0, free))).sorted())
     return window
   }
 
