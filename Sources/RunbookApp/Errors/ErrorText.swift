@@ -142,7 +142,7 @@ package struct ErrorText {
       let what = scope.isEmpty ? "the runbook" : scope
       return text(
         "\(what) was rolled back, or is being rolled back, and the edited runbook changes it",
-        "leave it as it was, or start a new run")
+        "leave it as it was, rewind, or start a new run")
     case .loop(let variable):
       return text(
         "the loop `for \(variable)` has started, and the edited runbook changes it",

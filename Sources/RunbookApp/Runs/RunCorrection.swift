@@ -42,7 +42,8 @@ package struct RunCorrection: Sendable {
   {
     let offer = CorrectionText(review.offer, commands: commands)
     let effects =
-      isConfirmed && review.isSettled && review.rewind == nil ? offer.changedFiles : offer.lines
+      isConfirmed && review.isSettled && review.rewind == nil
+      ? offer.changedFiles + offer.mixing : offer.lines
     guard let edited, !review.difference.isEmpty || effects.isEmpty else { return effects }
     let text = DifferenceText(
       review.difference, of: review.offer.state, to: edited.plan, edited.binding, commands: commands

@@ -82,5 +82,6 @@ extension RunState {
   /// Whether a rollback has left any change of the run in place.
   package var hasLeftChanges: Bool {
     !skippedRollbacks.isEmpty || !notUndone.isEmpty || !Remainder.all(in: self).isEmpty
+      || !corrections.mixed.isEmpty
   }
 }

@@ -19,13 +19,15 @@ package struct CorrectionLedger: Codable, Sendable {
   package private(set) var outdatedDecisions: Set<Instance> = []
   /// Those of the tasks that were in flight. What they bring back predates the correction too.
   private var overtaken: Set<TaskID> = []
-  package private(set) var mixed: MixedRollbacks = .init()
+  /// Whether the run has ever kept a result. Until then no rollback can mix versions.
+  private(set) var hasKept: Bool = false
+  /// The tasks whose `MixedRollback` has started. A rewind does not forget them.
+  package private(set) var mixed: Set<TaskID> = []
 
   /// The undoing is over, and the run waits for the owner that adopts the edit.
   package var awaitsAdoption: Bool { rewind == nil && pendingAdoption != nil }
 
   mutating func apply(_ event: Event, in index: PlanIndex) {
-    mixed.apply(event)
     switch event {
     case .rewindStarted(let rewind):
       (self.rewind, pendingAdoption) = (rewind, rewind.adoption)
@@ -49,6 +51,8 @@ package struct CorrectionLedger: Codable, Sendable {
     }
   }
 
+  mutating func noteMixedRollback(of id: TaskID) { mixed.insert(id) }
+
   /// The task has ended without an action.
   mutating func noteReading(by id: TaskID) { if !overtaken.contains(id) { update(id) } }
 
@@ -65,6 +69,7 @@ package struct CorrectionLedger: Codable, Sendable {
         || task.hasSucceeded && step.rollbackBlock == nil
     }
     var ledger = self
+    ledger.hasKept = true
     ledger.outdatedTasks.formUnion(tasks.map(\.id))
     ledger.overtaken.formUnion(tasks.filter { $0.phase == .inFlight }.map(\.id))
     ledger.outdatedDecisions.formUnion(stretch.decisions(in: state))
@@ -84,7 +89,6 @@ package struct CorrectionLedger: Codable, Sendable {
           && old.action?.source != final.step(path)?.action?.source
     }.map(\.path)
     var ledger = self
-    ledger.mixed.adopt(adoption, in: state)
     ledger.rewritten.formUnion(
       state.tasks { steps.contains($0.id.step) && $0.isTouched && !$0.isUndoneWell }.map(\.id))
     return ledger
@@ -93,10 +97,10 @@ package struct CorrectionLedger: Codable, Sendable {
   mutating func forget(_ past: Forgetting) {
     formerSites.merge(past.sites) { $1 }
     rewritten.subtract(past.attempts.keys)
-    mixed.forget(Set(past.attempts.keys))
     unproven = unproven.subtracting(past.attempts.keys).union(past.unproven)
     outdatedTasks = outdatedTasks.subtracting(past.attempts.keys).union(past.kept)
     outdatedDecisions.subtract(past.places)
+    hasKept = hasKept || !past.kept.isEmpty
     earlierAttempts.merge(past.attempts.filter { $0.value > 0 }, uniquingKeysWith: +)
     remainders = (remainders + past.remainders).withoutRepeats
     rewind = nil
@@ -107,7 +111,7 @@ package struct CorrectionLedger: Codable, Sendable {
     rewritten = Set(rewritten.map { new($0) })
     unproven = Set(unproven.map { new($0) })
     overtaken = Set(overtaken.map { new($0) })
-    mixed.rename(new)
+    mixed = Set(mixed.map { new($0) })
     outdatedDecisions = Set(outdatedDecisions.map { Instance(new($0.path), batch: $0.batch) })
     earlierAttempts = Dictionary(earlierAttempts.map { (new($0), $1) }, uniquingKeysWith: +)
   }

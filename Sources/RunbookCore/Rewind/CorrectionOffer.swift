@@ -18,10 +18,9 @@ package struct CorrectionOffer: Sendable {
   package struct Keeping: Sendable {
     package let rerun: [String]
     package let accepted: [String]
-    /// The unfinished steps that would get `MixedRollbacks`.
-    package let mixed: [StepPath]
+    package let mixed: [MixedRollback]
 
-    package init(rerun: [String], accepted: [String], mixed: [StepPath]) {
+    package init(rerun: [String], accepted: [String], mixed: [MixedRollback]) {
       (self.rerun, self.accepted, self.mixed) = (rerun, accepted, mixed)
     }
   }

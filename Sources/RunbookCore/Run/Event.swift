@@ -401,7 +401,7 @@ package enum Doubt: String, Codable, Hashable, Sendable {
   case changed
   /// Found before a further attempt: someone has changed the files that it would replace.
   case edited
-  /// Found before a rollback: it reads an output whose original value is not known.
+  /// Found before a rollback: it reads an output whose original value is not known, or is a `MixedRollback`.
   case valueLost
   /// The action exited with 0 after a cancel. No check settles this: one that looks for a backup also finds half of one.
   case cancelled

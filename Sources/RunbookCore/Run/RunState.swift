@@ -117,6 +117,7 @@ package struct RunState: Sendable {
           parts.taskLedger.update(id) { $0.changeLog.sharesOutputs = true }
         }
       }
+      if attempt.purpose == .rollback, MixedRollback(of: id, in: self) != nil { parts.corrections.noteMixedRollback(of: id) }
       let site = site(of: id)
       if site != id.target { parts.hostLedger.pin(site, of: id.step) }
       if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer == nil {

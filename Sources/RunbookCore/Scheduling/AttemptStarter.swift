@@ -27,6 +27,10 @@ enum AttemptStarter {
       if let progress = pass.settle(pass.values(of: id).forRollback, of: id, .rollback) {
         return progress
       }
+      if MixedRollback.needsDecision(id, in: pass.state) {
+        pass.record(.doubtRaised(id, .valueLost))
+        return .active
+      }
       if UndoPlan(of: id, in: pass.state).passes.isEmpty {
         return pass.endRollback(id, .partlyUndone)
       }

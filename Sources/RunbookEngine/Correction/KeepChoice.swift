@@ -49,23 +49,22 @@ struct KeepChoice {
     let others = unnamed.filter { !$0.isGone }.map(\.step)
     // A step that has gained an output can't be accepted.
     let ways = [(again, stays + others + gone), (again + others, stays + gone)]
-    let complete = ways.first { rerun, accepted in
-      unnamed.isEmpty
-        ? review.isSettled
+    for (rerun, accepted) in ways {
+      let complete =
+        unnamed.isEmpty
+        ? review
         : AdoptionReview(
           state, review.adoption, rerun: rerun.map { TaskName($0) },
-          accepted: accepted.map { TaskName($0) }, like: review
-        ).isSettled
+          accepted: accepted.map { TaskName($0) }, like: review)
+      guard complete.isSettled else { continue }
+      let mixed =
+        outdated.isEmpty
+        ? []
+        : MixedRollback.foreseen(
+          in: state.assuming([.resultsKept(from: outdated), .adopted(complete.adoption)]))
+      return .init(rerun: rerun.withoutRepeats, accepted: accepted.withoutRepeats, mixed: mixed)
     }
-    return complete.map {
-      .init(rerun: $0.withoutRepeats, accepted: $1.withoutRepeats, mixed: mixed(review, state))
-    }
-  }
-
-  private func mixed(_ review: AdoptionReview, _ state: RunState) -> [StepPath] {
-    if outdated.isEmpty { return [] }
-    let kept = state.assuming([.resultsKept(from: outdated), .adopted(review.adoption)])
-    return kept.corrections.mixed.steps(toComeIn: kept)
+    return nil
   }
 
   /// The skipped places with a question or requirement. `DueQuestions` looks after those with named approvers.

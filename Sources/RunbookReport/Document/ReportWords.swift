@@ -139,7 +139,7 @@ package struct ReportWords: Sendable {
       self("its host can't be reached", "son hôte est injoignable")
     case .valueLost:
       self(
-        "its rollback needs a value that is lost", "son retour arrière dépend d'une valeur perdue")
+        "its rollback needs a value that is lost or was corrected", "son retour arrière dépend d'une valeur perdue ou corrigée")
     case .changed, .edited:
       self("its files have been modified since", "ce qu'elle a laissé a été modifié depuis")
     }

@@ -43,6 +43,10 @@ package struct DoubtText {
     if case .inDoubt = task.undo { isRollback = true }
     head.append(
       " " + (isRollback ? "the rollback of " : "") + id.step + state.place([id]), .strong)
+    if doubt == .valueLost, let mixed = MixedRollback(of: id, in: state) {
+      head.append(": not started, because it would mix two versions")
+      return [head, CheckText.line("known", mixed.text)] + lostValues(id)
+    }
     if doubt == .valueLost {
       head.append(": not started, because it needs a value that is lost")
       return [head] + lostValues(id)
@@ -95,6 +99,7 @@ package struct DoubtText {
       rerun =
         absent.contains { own.contains($0.name) }
         ? "run it without that value" : "run it with the \(absent.isEmpty ? "current" : "default") value"
+      if MixedRollback(of: id, in: state) != nil { rerun = "run it anyway" }
       accept = "you have undone it yourself"
     } else if case .inDoubt? = state.tasks[id]?.undo {
       (rerun, accept) = ("undo it again", "accept it as undone")

@@ -53,7 +53,7 @@ package enum FailureWords {
     case .outputLost:
       return "\(place) lost part of the text that an output is read from"
     case .unreachable: return "\(place) can't be reached, and the action may still be running there"
-    case .valueLost: return "its rollback needs a value that is lost"
+    case .valueLost: return "its rollback needs a value that is lost or was corrected"
     case .changed, .edited: return "its files have been modified since"
     }
   }

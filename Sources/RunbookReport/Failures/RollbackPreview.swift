@@ -100,6 +100,11 @@ package struct RollbackPreview: Hashable, Sendable {
           pending.removeAll { $0 == id }
         }
       }
+      let mixed = pending.compactMap { id in MixedRollback(of: id, in: state).map { (id, $0.text) }
+      }
+      add(
+        .inDoubt, mixed.map(\.0).filter { state.tasks[$0]?.doubt == nil }, mixed.first?.1 ?? "",
+        state)
       add(.wouldUndo, pending, how, state)
     }
     let again = state.reinstatements(

@@ -26,7 +26,7 @@ struct StillChangedText {
       }
       + list(
         changed.mixed,
-        under: "Undone with the new version on top of the old one, so check the result:"
+        under: "Undone across two versions, so check the result:"
       ) { $0.rollbackCodes.first }
       + table(
         changed.remaining(in: state, ReportWords(.en)).map { ($0, $1) },

@@ -42,7 +42,7 @@ package struct NextCommands: Sendable {
       alternatives =
         RewindAdvice(state).commands(orWithout: Self.hostsToLeave(state)) + [.startAgain(on: nil)]
     case .failed where state.isRollbackHalted:
-      (main, alternatives) = (.resume, pastNoReturn + [.close])
+      (main, alternatives) = (.resume, pastNoReturn + [.close] + Self.leaving(state))
     case .failed where state.hasFinalMisselection:
       (main, alternatives) = (.startAgain(on: nil), state.hasSomethingToUndo ? [.rollback] : [])
     case .failed:

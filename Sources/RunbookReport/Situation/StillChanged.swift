@@ -10,7 +10,7 @@ package struct StillChanged: Sendable {
   package let dropped: [TaskID]
   /// Results and skipped steps of a successful run that predate a correction.
   package let outdated: [TaskID]
-  /// The `MixedRollbacks` that have run.
+  /// Tasks whose `MixedRollback` has run.
   package let mixed: [TaskID]
   /// Rollbacks that an operator has skipped.
   package let skipped: [TaskID]
@@ -50,7 +50,7 @@ package struct StillChanged: Sendable {
     outdated =
       state.outcome == .succeeded
       ? (state.corrections.outdatedTasks + skips).sorted { rank($0) < rank($1) } : []
-    mixed = state.corrections.mixed.undone.sorted { rank($0) < rank($1) }
+    mixed = state.corrections.mixed.sorted { rank($0) < rank($1) }
     skipped = state.skippedRollbacks
     irreversible = state.notUndone
     remainders = Remainder.all(in: state).map { ($0.task, Self.phrase(for: $0, state, evidence)) }
@@ -58,7 +58,9 @@ package struct StillChanged: Sendable {
   }
 
   /// Whether a rollback has left any change in place.
-  package var isPartial: Bool { !(skipped.isEmpty && irreversible.isEmpty && remainders.isEmpty) }
+  package var isPartial: Bool {
+    !(skipped.isEmpty && irreversible.isEmpty && remainders.isEmpty && mixed.isEmpty)
+  }
 
   /// The tasks whose own rollback was skipped or has left something.
   package var tasksNotUndone: [TaskID] { (remainders.map(\.task) + skipped).withoutRepeats }

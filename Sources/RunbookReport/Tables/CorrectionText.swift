@@ -39,28 +39,28 @@ package struct CorrectionText {
         Line("Nothing needs undoing, so the run goes back to \(Words.list(starts))\(repeats).")
       ]
     }
-    let stays = ReportPage.grouped(plan.irreversible.filter(again.contains), by: \.step).map {
+    let stays = ReportPage.grouped(plan.irreversible.filter(Set(again).contains), by: \.step).map {
       ids in
       let reason = state.index.step(ids[0].step)?.reasonForNoRollback ?? ""
       return "\(ids[0].step)\(state.place(ids)) (\(reason)); it runs again"
         + (rewinding.mayKeep ? ", unless you --accept it" : "")
     }
-    let mixed = names(undone.filter(state.corrections.mixed.pending.contains))
+    let mixed = undone.compactMap { MixedRollback(of: $0, in: state) }.withoutRepeats
     return [Line("A rewind goes back to \(Words.list(starts)):")]
       + rows("can't undo", stays, .attention)
-      + rows("caution", mixed.map { "the rollback of \($0) mixes both versions" }, .attention)
+      + rows("asks first", mixed.map(\.text), .attention)
       + rows("first runs", names(state.reinstatements(toUndo: undone)))
       + rows("undoes", names(undone))
       + rows("repeats", names(again)) + rows("keeps", names(rewinding.kept))
   }
 
-  private var mixing: [Line] {
-    guard let steps = offer.keeping?.mixed, !steps.isEmpty else { return [] }
+  /// What keeping would mean for a later rollback.
+  package var mixing: [Line] {
+    guard let mixed = offer.keeping?.mixed, !mixed.isEmpty else { return [] }
     return [
-      Line(
-        "If you keep what is finished, a rollback of \(Words.list(steps)) would mix both versions.",
-        .attention)
+      Line("If you keep what is finished, a later rollback will need a decision:", .attention)
     ]
+      + mixed.prefix(8).map { Line("  " + $0.text) }
   }
 
   /// One complete command for each way that is open; the rewind is the last.

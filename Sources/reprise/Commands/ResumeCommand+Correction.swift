@@ -83,6 +83,7 @@ extension ResumeCommand {
         return .stopped
       }
     }
+    mentionEdits(of: state, changedFiles: [], manner)
     manner.output.write(choices)
     return .stopped
   }

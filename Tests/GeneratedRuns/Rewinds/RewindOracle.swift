@@ -57,14 +57,16 @@ struct RewindOracle {
       command.values(of: "--skip-rollback")
       + (command.corrects ? command.values(of: "--accept") : [])
     waived = lineage.following(waived.union(names.compactMap(PrintedScreen.chore(of:))))
+    // Under `continue` an unreachable host counts as failed.
+    if outages.hasHappened, lineage.blocks.values.contains(where: { $0.policy == .continue }) {
+      hasSeenFailure = true
+    }
     for deed in deeds { judge(deed) }
     if !screen.exit.interrupts { mayUndo = false }
   }
 
-  /// Under `continue` an unreachable host counts as failed.
   mutating func noteOutage() {
     outages.hasHappened = true
-    if lineage.blocks.values.contains(where: { $0.policy == .continue }) { hasSeenFailure = true }
   }
 
   private mutating func adopt(_ edited: RewindRunbook, isRewinding: Bool) {

@@ -167,7 +167,7 @@ package struct RewindTrial {
   /// no action that may not have run.
   private func ways(on screen: PrintedScreen) throws -> [RewindCommand] {
     let isUnverified =
-      screen.says("may still be running there")
+      screen.says("may still be running there") || screen.says("you have undone it yourself")
       || screen.says("before it was known to have started")
     let gone = isOutageFinal ? venue.hosts.world.withLock { $0.unreachable } : nil
     return try

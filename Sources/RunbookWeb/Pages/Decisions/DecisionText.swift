@@ -253,8 +253,8 @@ struct DecisionText {
       return (
         words("Undo it anyway", "Défaire malgré tout"),
         words(
-          "Runs its rollback with the default or current value instead of the lost one.",
-          "Lance son retour arrière avec la valeur par défaut ou actuelle, au lieu de la valeur perdue."
+          "Runs its rollback with the default or current value, although the original one is lost or was corrected.",
+          "Lance son retour arrière avec la valeur par défaut ou actuelle, bien que la valeur d'origine soit perdue ou corrigée."
         )
       )
     }

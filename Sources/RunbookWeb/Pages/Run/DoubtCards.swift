@@ -24,8 +24,9 @@ struct DoubtCards {
     let state = view.state
     guard let task = state.tasks[id] else { return "" }
     let doubt = doubt(about: task)
+    let mixed = doubt == .valueLost ? MixedRollback(of: id, in: state) : nil
     var items: [(term: String, value: Markup)] = [
-      (words("Cause", "Cause"), "\(words.doubt(doubt))")
+      (words("Cause", "Cause"), "\(words(mixed?.text ?? words.doubt(doubt), words.doubt(doubt)))")
     ]
     if doubt == .changed || doubt == .edited {
       let files = state.changedFiles(of: task).prefix(8)

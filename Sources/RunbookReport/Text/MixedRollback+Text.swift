@@ -1,0 +1,8 @@
+import RunbookCore
+
+extension MixedRollback {
+  package var text: String {
+    name.map { "undoing \(step) would use a different $\($0) than \(earlier) ran with" }
+      ?? "undoing \(step) would use the edited code, but \(earlier) ran before that edit"
+  }
+}

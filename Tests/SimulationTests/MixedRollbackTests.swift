@@ -1,0 +1,71 @@
+import RunbookTestSupport
+import Testing
+
+@testable import RunbookCore
+@testable import RunbookEngine
+@testable import RunbookRehearsal
+@testable import RunbookReport
+
+@Suite("No database is restored from the backup of another without a decision")
+struct MixedRollbackTests {
+  private let world = ChangingWorld()
+
+  /// Fails at `stop`, corrects `app` to `shop`, keeps the other finished steps, and runs to the end.
+  private func corrected(
+    reading word: String = "$name", inBlock: Bool = false, at stop: String = "ready",
+    rerun: [String] = []
+  ) async throws -> (Simulation, foreseen: [MixedRollback]) {
+    let migrate =
+      inBlock
+      ? "phase p { rollback undo { step migrate { run `restore WORD` } } step m { run `migrate WORD` } }"
+      : "step migrate { run `migrate WORD` rollback `restore WORD` }"
+    let text = """
+      input name = "app" step find { output found from `find $name` }
+      step backup { run `backup WORD` no rollback "harmless" } step ready { check `ready` }
+      \(migrate) step tidy { run `tidy $name` rollback `-tidy` } step verify { check `verify` }
+      """.replacing("WORD", with: word)
+    for name in ["app", "shop"] { world.answer("find \(name)", name) }
+    let run = try world.simulate(text, hosts: 2)
+    world.fail(stop + "@local")
+    try #require(try await run.drive() == .ended(.failed))
+    world.fail()
+    let edit = text.replacing("app", with: "shop")
+    let keeping = try #require(try await run.correction(edit, rerun: rerun).offer.keeping)
+    let review = try await run.correction(edit, rerun: rerun, accept: keeping.accepted)
+    try #require(try await run.resume(review) == .ended(.succeeded))
+    return (run, keeping.mixed)
+  }
+
+  private func expectADecision(_ run: Simulation) async throws {
+    #expect(await RollbackPreview(run.state).entries.contains { $0.verdict == .inDoubt })
+    try #require(try await run.rollBack() == .stopped(.inDoubt))
+    #expect(!world.log.contains { $0.hasPrefix("restore") })
+    #expect(try await run.resume(rerun: ["migrate"]) == .ended(.rolledBack))
+    #expect(world.log.count { $0.hasPrefix("restore") } == 1)
+    #expect(await run.situation.stillChanged.mixed.count == 1)
+  }
+
+  @Test(arguments: ["$name", "app"], [false, true])
+  func afterTheBackupWasKept(word: String, inBlock: Bool) async throws {
+    let (run, foreseen) = try await corrected(reading: word, inBlock: inBlock)
+    #expect(foreseen.map(\.earlier) == ["backup"])
+    try await expectADecision(run)
+  }
+
+  @Test func afterItsNameWasReadAgain() async throws {
+    try await expectADecision(corrected(reading: "$found", rerun: ["find"]).0)
+  }
+
+  @Test func afterOnlyTheBackupWasRepeated() async throws {
+    try await expectADecision(corrected(at: "verify", rerun: ["backup"]).0)
+  }
+
+  @Test(
+    arguments: [("backup app", []), ("verify", []), ("ready", ["backup"])] as [(String, [String])])
+  func nobodyIsAskedIfBothHadTheSameName(stop: String, rerun: [String]) async throws {
+    let (run, foreseen) = try await corrected(at: stop, rerun: rerun)
+    #expect(foreseen.isEmpty)
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(await run.situation.stillChanged.mixed.isEmpty)
+  }
+}
