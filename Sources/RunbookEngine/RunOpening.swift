@@ -168,8 +168,8 @@ package struct RunOpening: Sendable {
 
   /// Notes that the run goes on although these files were corrected after it had uploaded them.
   package mutating func keep(_ files: [UploadedFile]) {
-    let ids = files.flatMap(\.tasks).filter { !state.corrections.outdatedTasks.contains($0) && !state.isUndone($0) }
-    guard !ids.isEmpty, let time = facts.last?.time else { return }
+    let ids = files.flatMap(\.tasks).filter { !state.corrections.outdatedTasks.contains($0) }
+    guard !ids.isEmpty, state.rollbacks[Instance("")] == nil, let time = facts.last?.time else { return }
     let fact = Fact(time: time, event: .resultsKept(from: Stretch(from: ids.map(\.instance), in: state.index).starts))
     state.apply(fact)
     facts.append(fact)

@@ -33,6 +33,10 @@ struct GeneratedRewindTests {
   @Test(arguments: [39847, 48757, 58257] as [UInt64])
   func onceDrainedTooManyHosts(seed: UInt64) async throws { try await onceFoundAFault(seed: seed) }
 
+  /// Its upload was rolled back, but a change without a rollback or the choice of an alternative rested on it.
+  @Test(arguments: [76674, 78427] as [UInt64])
+  func onceMissedACorrectedFile(seed: UInt64) async throws { try await onceFoundAFault(seed: seed) }
+
   /// A temporary change is reopened, and then found to be needless without an attempt.
   @Test func anEarlierRollbackIsNotTakenForTheLatest() async throws {
     let report = try await EffectTrial.run(seed: 1573)

@@ -15,10 +15,9 @@ package struct UploadedFile: Hashable, Sendable {
       state.actsOnThisMachine)
     let directory = state.description?.directory ?? "."
     var uploads: [FileSlot: [TaskID]] = [:]
-    // A temporary upload counts after its block too: the steps in it have used that content.
-    for task in state.tasks.values where task.hasSucceeded ? task.isTouched : task.isUnsettled {
+    for task in state.tasks.values {
       guard let step = state.index.step(task.id.step), let transfer = step.action?.transfer,
-        !state.isTakenBack(task.id.instance), !state.isLeftBehind(task.id)
+        !state.isLeftBehind(task.id), isRestedOn(task, in: state)
       else { continue }
       let path = state.text(transfer.localPath, for: task.id, environment: step.environment)
       let name = transfer.name(at: path.hasPrefix("/") ? path : directory + "/" + path)
@@ -42,6 +41,25 @@ package struct UploadedFile: Hashable, Sendable {
           path: slot.path, checksum: $0.sha256, tasks: tasks, ownChangesEnd: later?.endedAt)
       }
     }.sorted { ($0.path, $0.tasks[0].description) < ($1.path, $1.tasks[0].description) }
+  }
+
+  /// An upload that was taken back still counts if something outlasts it: the steps inside a temporary one, the choice
+  /// of another alternative, or a later change without a rollback.
+  private static func isRestedOn(_ task: TaskState, in state: RunState) -> Bool {
+    let (place, index) = (task.id.instance, state.index)
+    if task.hasSucceeded ? task.isTouched : task.isUnsettled, !state.isTakenBack(place) {
+      return true
+    }
+    guard task.isUndoneWell || task.phase == .toCome && task.attemptsBeforeRerun > 0,
+      state.rollbacks[Instance("")] == nil,
+      state.corrections.stretch(in: index)?.contains(place) != true
+    else { return false }
+    return index.ancestry(of: place).contains(where: state.isSuperseded)
+      || state.tasks(inBatch: place.batch).contains { id in
+        index.part(of: id.step) { $0.reasonForNoRollback } != nil
+          && state.tasks[id]?.hasSucceeded == true
+          && state.tasks[id]?.isTouched == true && index.follows(id.instance, place)
+      }
   }
 }
 

@@ -17,10 +17,10 @@ struct Outages {
     return lineage.following(Set(blocks + chores.map(\.id)))
   }
 
-  /// Whether the chore may have made its backup under the names of a whole batch, and looks for it under fewer.
-  func splits(_ id: Int, _ lineage: Lineage) -> Bool {
+  /// Whether the chore may have made its backup or directory under the names of a whole batch, and looks for it under fewer.
+  func splits(_ id: Int, _ lineage: Lineage, as kind: Chore.Kind) -> Bool {
     guard !leftBehind.isEmpty, let chore = lineage.chores[id] else { return false }
-    return chore.kind == .migrate && sees(allHosts: chore, lineage)
+    return chore.kind == kind && sees(allHosts: chore, lineage)
   }
 
   /// Under `continue` an unreachable host fails, and so does a step whose only host is left behind.

@@ -50,6 +50,13 @@ struct PrintedScreen: Sendable {
       })
   }
 
+  /// The chores that have a failed step.
+  var failed: [Int] {
+    lines.filter { $0.hasPrefix("✗ ") }.compactMap {
+      Self.chore(of: $0.dropFirst(2).prefix { $0 != " " && $0 != ":" })
+    }
+  }
+
   /// 12 for `block-11/stop-12@db1#2`.
   static func chore(of task: some StringProtocol) -> Int? {
     let step = task.split(separator: "/").last?.prefix { $0 != "@" && $0 != "#" }

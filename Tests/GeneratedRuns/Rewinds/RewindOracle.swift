@@ -148,7 +148,7 @@ struct RewindOracle {
     let excused = lineage.following(named.union(recoded))
     let found = difference(cells, from: HostCells()) {
       excused.contains($0.chore) || outages.leftBehind.contains($0.host)
-        || outages.splits($0.chore, lineage)
+        || outages.splits($0.chore, lineage, as: .migrate)
     }
     if let found { add(.restored, found) }
   }

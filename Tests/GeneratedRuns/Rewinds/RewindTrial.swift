@@ -224,8 +224,8 @@ package struct RewindTrial {
     return nil
   }
 
-  /// A run may be beyond saving because its runbook is, or because the operator has kept what does not fit: by
-  /// skipping its rollback, or behind a point of no return.
+  /// A run may be beyond saving because its runbook is, or because something stays that does not fit: a change that
+  /// the screen names as not undone, or one behind a point of no return.
   private mutating func judgeGivingUp(at screen: PrintedScreen) async throws {
     let affected = oracle.affected
     if file.chores.contains(where: { $0.kind == .require && affected.contains($0.id) }) { return }
@@ -233,7 +233,14 @@ package struct RewindTrial {
     {
       return
     }
-    if screen.hasActed, screen.says("skipped its rollback"), !oracle.waived.isEmpty { return }
+    let spoilt = oracle.lineage.following(screen.named)
+    if screen.hasActed,
+      screen.failed.contains(where: {
+        spoilt.contains($0) || oracle.outages.splits($0, oracle.lineage, as: .directory)
+      })
+    {
+      return
+    }
     let canSucceed = try await SimulatedRewinds.freshRun(of: oracle.runbook).hasSucceeded
     if canSucceed || !screen.hasActed { oracle.add(.deadEnd, "no printed command leads on") }
   }
