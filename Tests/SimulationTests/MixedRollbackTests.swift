@@ -25,6 +25,12 @@ struct MixedRollbackTests {
       \(migrate) step tidy { run `tidy $name` rollback `-tidy` } step verify { check `verify` }
       """.replacing("WORD", with: word)
     for name in ["app", "shop"] { world.answer("find \(name)", name) }
+    return try await corrected(text, at: stop, rerun: rerun)
+  }
+
+  private func corrected(_ text: String, at stop: String = "ready", rerun: [String] = [])
+    async throws -> (Simulation, foreseen: [MixedRollback])
+  {
     let run = try world.simulate(text, hosts: 2)
     world.fail(stop + "@local")
     try #require(try await run.drive() == .ended(.failed))
@@ -39,9 +45,9 @@ struct MixedRollbackTests {
   private func expectADecision(_ run: Simulation) async throws {
     #expect(await RollbackPreview(run.state).entries.contains { $0.verdict == .inDoubt })
     try #require(try await run.rollBack() == .stopped(.inDoubt))
-    #expect(!world.log.contains { $0.hasPrefix("restore") })
+    #expect(!world.log.contains { $0.contains("restore") })
     #expect(try await run.resume(rerun: ["migrate"]) == .ended(.rolledBack))
-    #expect(world.log.count { $0.hasPrefix("restore") } == 1)
+    #expect(world.log.count { $0.contains("restore") } == 1)
     #expect(await run.situation.stillChanged.mixed.count == 1)
   }
 
@@ -50,6 +56,36 @@ struct MixedRollbackTests {
     let (run, foreseen) = try await corrected(reading: word, inBlock: inBlock)
     #expect(foreseen.map(\.earlier) == ["backup"])
     try await expectADecision(run)
+  }
+
+  @Test(arguments: [("name=app", "${name}"), ("name() { echo app; }", "$(name)")])
+  func afterTheShellWasEdited(definition: String, word: String) async throws {
+    let (run, foreseen) = try await corrected(
+      """
+      shell `\(definition)`
+      step backup { run `backup \(word)` no rollback "harmless" } step ready { check `ready` }
+      step migrate { run `migrate \(word)` rollback `restore \(word)` }
+      """, at: definition + "\nready")
+    #expect(foreseen.map(\.earlier) == ["backup"])
+    try await expectADecision(run)
+  }
+
+  @Test func afterABackupInALoopAndThroughAnOutputOfItsOwn() async throws {
+    let (run, _) = try await corrected(
+      """
+      input name = "app" rolling db by 1 { step backup on db { run `backup $name` no rollback "harmless" } }
+      step ready { check `ready` }
+      step migrate { run `migrate` output file from `file $name` rollback `restore $file` }
+      """)
+    try await expectADecision(run)
+  }
+
+  @Test func aWordThatTheRollbackHasAlwaysHadIsNoReasonToAsk() async throws {
+    let (run, foreseen) = try await corrected(
+      "step a { run `app` rollback `-a` } step ready { check `ready` } step b { run `b` rollback `shop` }"
+    )
+    #expect(foreseen.isEmpty)
+    #expect(try await run.rollBack() == .ended(.rolledBack))
   }
 
   @Test func afterItsNameWasReadAgain() async throws {

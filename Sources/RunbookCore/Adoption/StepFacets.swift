@@ -191,6 +191,8 @@ struct StepFacets {
         with: Self.functions(of: table.shell).union(table.shellTexts ?? []))
     {
       facets.append(Facet("shell", table.shell))
+    } else if contents.hasShellCode, let assignments = ShellDefinitions(table.shell).assignments(readBy: reads) {
+      facets.append(Facet("shell", assignments))
     }
     return facets + files(in: table, mentionedBy: words)
   }

@@ -21,6 +21,9 @@ package struct CorrectionLedger: Codable, Sendable {
   private var overtaken: Set<TaskID> = []
   /// Whether the run has ever kept a result. Until then no rollback can mix versions.
   private(set) var hasKept: Bool = false
+  /// What edits have changed beside kept results: the steps whose rollback, and the words of `ShellDefinitions`.
+  private(set) var editedRollbacks: Set<StepPath> = []
+  private(set) var editedDefinitions: Set<String> = []
   /// The tasks whose `MixedRollback` has started. A rewind does not forget them.
   package private(set) var mixed: Set<TaskID> = []
 
@@ -89,6 +92,15 @@ package struct CorrectionLedger: Codable, Sendable {
           && old.action?.source != final.step(path)?.action?.source
     }.map(\.path)
     var ledger = self
+    for old in state.index.steps where !outdatedTasks.isEmpty {
+      guard let new = next.step(adoption.renamed[old.path] ?? old.path) else { continue }
+      if old.rollbackText != new.rollbackText { ledger.editedRollbacks.insert(old.path) }
+      let (was, now) = (shell(old, state.plan), shell(new, adoption.plan))
+      if was != now {
+        ledger.editedDefinitions.formUnion(
+          ShellDefinitions(was).words(editedIn: ShellDefinitions(now)))
+      }
+    }
     ledger.rewritten.formUnion(
       state.tasks { steps.contains($0.id.step) && $0.isTouched && !$0.isUndoneWell }.map(\.id))
     return ledger
@@ -112,6 +124,7 @@ package struct CorrectionLedger: Codable, Sendable {
     unproven = Set(unproven.map { new($0) })
     overtaken = Set(overtaken.map { new($0) })
     mixed = Set(mixed.map { new($0) })
+    editedRollbacks = Set(editedRollbacks.map { new($0) })
     outdatedDecisions = Set(outdatedDecisions.map { Instance(new($0.path), batch: $0.batch) })
     earlierAttempts = Dictionary(earlierAttempts.map { (new($0), $1) }, uniquingKeysWith: +)
   }

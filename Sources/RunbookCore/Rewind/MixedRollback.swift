@@ -18,20 +18,19 @@ package struct MixedRollback: Hashable, Sendable {
       pass.step.isApply != true
     else { return nil }
     let own = Use(id, pass.step, [isToCome ? nil : pass.record], state)
-    let (names, words) = (own.names(inRollback: true), Self.words(of: code))
+    // Its own outputs may carry anything that the step has read.
+    let names = own.names(inRollback: pass.step.outputsInRollback?.isEmpty != false)
+    let (words, isEdited) = (
+      Self.words(of: code), state.corrections.editedRollbacks.contains(id.step)
+    )
     for change in Self.changes(before: id, in: state) where change.isPast || own.isPast {
       let name = names.first { own.differs(from: change, in: $0) }
-      guard name != nil || !words.isDisjoint(with: change.substitutedWords) else { continue }
+      let edited = change.redefinedWords.union(isEdited ? change.substitutedWords : [])
+      guard name != nil || !words.isDisjoint(with: edited) else { continue }
       (step, earlier, self.name) = (id.step, change.id.step, name)
       return
     }
     return nil
-  }
-
-  /// Whoever lets it run for one batch is not asked again for the next.
-  static func needsDecision(_ id: TaskID, in state: RunState) -> Bool {
-    MixedRollback(of: id, in: state) != nil && state.tasks[id]?.ignoresLostOutputs != true
-      && !state.corrections.mixed.contains { $0.step == id.step && $0.batch != id.batch }
   }
 
   /// One for each step that has or would get one, in the batch or item where the run stands.
@@ -48,12 +47,16 @@ package struct MixedRollback: Hashable, Sendable {
     }
   }
 
-  /// Of each earlier step, nearest first, the task on the same host or else its first.
+  /// Of each earlier step, nearest first, the task on the same host or else its first. A loop that only the earlier
+  /// step is in counts by its first iteration, which is the oldest.
   private static func changes(before id: TaskID, in state: RunState) -> [Use] {
-    state.index.steps.prefix { $0.path != id.step }.filter(\.changesHost).reversed().compactMap {
-      step in
-      let depth = state.index.node(of: step.path).map(state.index.batchDepth) ?? 0
-      let place = Instance(step.path, batch: Array(id.batch.prefix(depth)))
+    func loops(_ path: StepPath) -> [String] {
+      state.index.node(of: path).map { state.index.loops[$0].map(\.name) } ?? []
+    }
+    let earlier = state.index.steps.prefix { $0.path != id.step }.filter(\.changesHost)
+    let iterations = Dictionary(zip(loops(id.step), id.batch)) { $1 }
+    return earlier.reversed().compactMap { step in
+      let place = Instance(step.path, batch: loops(step.path).map { iterations[$0] ?? 1 })
       let targets = [id.target] + (state.steps[place]?.hosts.prefix(1) ?? [])
       let tasks = targets.compactMap { state.tasks[TaskID(step.path, on: $0, batch: place.batch)] }
       guard let task = tasks.first, task.hasSucceeded, task.isTouched, !task.isUndoneWell,
@@ -69,7 +72,8 @@ package struct MixedRollback: Hashable, Sendable {
   /// Without options, which unrelated commands share.
   fileprivate static func words(of code: String) -> Set<Substring> {
     Set(
-      code.split { !$0.isLetter && !$0.isNumber && !"_-$".contains($0) }.filter { $0.first != "-" })
+      code.filter { $0 != "{" }.split { !$0.isLetter && !$0.isNumber && !"_-$".contains($0) }.filter
+      { $0.first != "-" })
   }
 }
 
@@ -89,14 +93,14 @@ private struct Use {
 
   var isPast: Bool { records.contains { $0 != nil } }
 
-  /// The inputs, columns and outputs of other steps that it reads.
+  /// The inputs, arguments, columns and outputs of other steps that it reads.
   func names(inRollback: Bool) -> [String] {
     let reads = StepReads(step, table, isRollback: inRollback)
     let values = table.meanings.filter { name, meaning in
       switch meaning {
-      case .input, .joined: true
+      case .input, .joined, .literal: true
       case .output: !step.outputs.contains { $0.name == name }
-      case .literal, .secret, .group, .item: false
+      case .secret, .group, .item: false
       }
     }
     return (Array(values.keys) + state.hostVariables(of: id.host).keys)
@@ -125,6 +129,16 @@ private struct Use {
     else { return [] }
     let (before, after) = (MixedRollback.words(of: old), MixedRollback.words(of: new))
     return before.isSubset(of: after) ? [] : after.subtracting(before)
+  }
+
+  /// The `shell` functions and variables that its action used, and that were edited afterwards.
+  var redefinedWords: Set<Substring> {
+    guard state.corrections.outdatedTasks.contains(id), state.tasks[id]?.changeLog.pinned != nil,
+      let code = step.action?.code?.text
+    else { return [] }
+    return MixedRollback.words(of: code).filter {
+      state.corrections.editedDefinitions.contains(String($0))
+    }
   }
 
   private func values(of name: String) -> Set<Value> {

@@ -40,8 +40,8 @@ struct StatusBanner {
   /// Without this, "rolled back" would claim too much.
   private var skipped: Markup? {
     let changed = view.situation.stillChanged
-    if !changed.isPartial { return nil }
     let tasks = changed.tasksNotUndone.map(\.description) + changed.irreversible.map(\.step)
+    if tasks.isEmpty { return nil }
     let names = words.list(tasks, most: 4)
     let label = words("not undone", "non annulé")
     return "<span class=\"attention\">\(label)\(words.colon) \(names)</span>"
