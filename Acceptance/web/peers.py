@@ -5,17 +5,27 @@ import http.server
 import json
 import os
 import signal
+import socket
 import subprocess
 import threading
 from pathlib import Path
 
-from served import eventually, free_port, is_listening
+from served import eventually, is_listening
+
+
+def reserved_port(test):
+    """Stays bound, so that no other test is given it. A server with SO_REUSEADDR can listen."""
+    holder = socket.socket()
+    test.addCleanup(holder.close)
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    holder.bind(("127.0.0.1", 0))
+    return holder.getsockname()[1]
 
 
 class Host:
     def __init__(self, place, name, variables="", settings=()):
         self.variables, self.settings = variables, settings
-        self.place, self.name, self.port = place, name, free_port()
+        self.place, self.name, self.port = place, name, reserved_port(place.test)
         self.key = place.directory / "key"
         if not self.key.exists():
             subprocess.run(["ssh-keygen", "-q", "-ted25519", "-N", "", "-f", self.key], check=True)
