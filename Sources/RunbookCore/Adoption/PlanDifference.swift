@@ -75,8 +75,9 @@ package struct PlanDifference: Hashable, Sendable {
       + Self.hosts(oldBinding, newBinding) + Self.columns(of: new, oldBinding, newBinding)
     // A value may be used where no step names it: in the `when` of a phase, in a `shell` function.
     var shown = Set(changed.flatMap(\.parts))
+    let showsShell = shown.contains { $0.name == "shell" }
     around += Self.parts(was.values, becomes.values).filter {
-      $0.before != nil && $0.after != nil && shown.insert($0).inserted
+      $0.before != nil && $0.after != nil && shown.insert($0).inserted && ($0.name != "shell" || !showsShell)
     }
     let masks = [CredentialMask(old, oldBinding), CredentialMask(new, newBinding)]
     around = around.map { $0.masked(by: masks) }

@@ -16,6 +16,7 @@ struct StepFacets {
   let plan: Plan
   let binding: Binding
   let index: PlanIndex
+  let shells: ShellDefinitions.Cache = .init()
 
   struct Behaviour {
     /// In the runbook's words, with the hosts and values that the step's names resolve to.
@@ -185,14 +186,8 @@ struct StepFacets {
         facets.append(Facet("$\(name)_by_host", groups.joined(separator: ", ")))
       }
     }
-    // If the code calls any `shell` function, all of `shell` counts, since functions can call each other.
-    if contents.hasShellCode, !table.shell.isEmpty,
-      !words.isDisjoint(
-        with: Self.functions(of: table.shell).union(table.shellTexts ?? []))
-    {
-      facets.append(Facet("shell", table.shell))
-    } else if contents.hasShellCode, let assignments = ShellDefinitions(table.shell).assignments(readBy: reads) {
-      facets.append(Facet("shell", assignments))
+    if contents.hasShellCode, let text = shells.definitions(of: step.environment, in: plan).text(reachedBy: words) {
+      facets.append(Facet("shell", text))
     }
     return facets + files(in: table, mentionedBy: words)
   }
@@ -228,16 +223,6 @@ struct StepFacets {
   private func text(ofSecret secret: SecretDeclaration) -> String {
     secret.source.text
       + secret.variables(in: plan.environments, given: binding.inputs).map { ", \($0.name) = \($0.value)" }.joined()
-  }
-
-  /// The function names: every word before `()`.
-  private static func functions(of shell: String) -> Set<String> {
-    let pieces = shell.utf8.split(separator: UInt8(ascii: "("), omittingEmptySubsequences: false)
-    return Set(
-      zip(pieces, pieces.dropFirst()).compactMap { before, after in
-        guard after.first(where: { $0 > 0x20 }) == UInt8(ascii: ")") else { return nil }
-        return before.split { !isWordByte($0) }.last.map { String(Substring($0)) }
-      })
   }
 }
 

@@ -92,11 +92,13 @@ package struct CorrectionLedger: Codable, Sendable {
           && old.action?.source != final.step(path)?.action?.source
     }.map(\.path)
     var ledger = self
+    var compared: Set<[Int]> = []
     for old in state.index.steps where !outdatedTasks.isEmpty {
       guard let new = next.step(adoption.renamed[old.path] ?? old.path) else { continue }
       if old.rollbackText != new.rollbackText { ledger.editedRollbacks.insert(old.path) }
-      let (was, now) = (shell(old, state.plan), shell(new, adoption.plan))
-      if was != now {
+      let was = state.plan.environments[old.environment]
+      let now = adoption.plan.environments[new.environment]
+      if compared.insert([old.environment, new.environment]).inserted, was.shell != now.shell {
         ledger.editedDefinitions.formUnion(
           ShellDefinitions(was).words(editedIn: ShellDefinitions(now)))
       }

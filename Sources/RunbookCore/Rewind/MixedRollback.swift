@@ -23,6 +23,11 @@ package struct MixedRollback: Hashable, Sendable {
     let (words, isEdited) = (
       Self.words(of: code), state.corrections.editedRollbacks.contains(id.step)
     )
+    // It would undo its own change in another environment, as after an edit of `export PGDATABASE=app`.
+    if own.redefinedWords.contains(ShellDefinitions.rest[...]) {
+      (step, earlier, name) = (id.step, id.step, nil)
+      return
+    }
     for change in Self.changes(before: id, in: state) where change.isPast || own.isPast {
       let name = names.first { own.differs(from: change, in: $0) }
       let edited = change.redefinedWords.union(isEdited ? change.substitutedWords : [])
@@ -69,11 +74,12 @@ package struct MixedRollback: Hashable, Sendable {
     }
   }
 
-  /// Without options, which unrelated commands share.
+  /// Without options, which unrelated commands share. All code uses the rest of `shell`.
   fileprivate static func words(of code: String) -> Set<Substring> {
-    Set(
-      code.filter { $0 != "{" }.split { !$0.isLetter && !$0.isNumber && !"_-$".contains($0) }.filter
-      { $0.first != "-" })
+    let words = code.filter { $0 != "{" }.split {
+      !$0.isLetter && !$0.isNumber && !"_-$".contains($0)
+    }
+    return Set(words.filter { $0.first != "-" } + [ShellDefinitions.rest[...]])
   }
 }
 

@@ -1,40 +1,176 @@
-/// What the `shell` declarations define. A definition starts at the margin, and goes on until the next one.
+/// Which part of the `shell` declarations a piece of code depends on.
+///
+/// A function or a plain variable counts where it is used. All the rest counts for all shell code, since it may
+/// set the environment. So a form that is not recognized here can only make a correction reach further.
 struct ShellDefinitions {
-  /// The text of each, by the word that uses it: `name` for a function, `$name` for a variable.
-  private var texts: [String: String] = [:]
+  /// A function or a variable, or a line of the rest.
+  private struct Piece {
+    /// Empty for the rest.
+    let names: [String]
+    let text: String
+    let words: Set<String>
 
-  init(_ shell: String) {
-    var current: [String] = []
-    for line in shell.split(separator: "\n") {
-      if case let words = Self.defined(in: line), !words.isEmpty { current = words }
-      if line.first == "#" { continue }
-      for word in current { texts[word, default: ""] += line + "\n" }
+    init(_ names: [String], _ lines: ArraySlice<Substring>) {
+      (self.names, text) = (names, lines.joined(separator: "\n"))
+      words = SecretFlow.words(of: text)
+    }
+
+    /// Whether it runs a command whose name it computes, as in `"${1}_deploy"`.
+    var mayCallAnything: Bool {
+      text.utf8.split { ";(|&\n".utf8.contains($0) }.contains { command in
+        let words = Substring(command).split(separator: " ")
+        let name = words.first {
+          ![")", "{", "){", "!", "if", "then", "else", "do", "while"].contains($0)
+        }
+        return name == "eval" || name?.prefix { $0 != "=" }.contains("$") == true
+      }
     }
   }
 
-  /// All assignments if the step reads one of their variables, since they can build on each other.
-  func assignments(readBy reads: StepReads) -> String? {
-    let variables = texts.filter { $0.key.hasPrefix("$") }
-    let isRead = variables.keys.contains {
-      reads.reads(String($0.dropFirst()), evenWithFallback: true)
+  /// Stands for the rest among `words(editedIn:)`.
+  static let rest: String = ""
+
+  private var pieces: [Piece] = []
+  private var positions: [String: [Int]] = [:]
+  /// The positions of the functions that may call any other.
+  private var dispatchers: Set<Int> = []
+
+  /// Assigning these changes the environment, since every shell inherits or reads them.
+  private static let inherited: Set<String> = ["PATH", "HOME", "IFS", "TZ", "LANG", "LC_ALL"]
+
+  init(_ table: NameTable) {
+    var lines = table.shell.utf8.split(separator: 10, omittingEmptySubsequences: false)
+      .map { Substring($0) }[...]
+    while let line = lines.first {
+      let (names, count) = Self.definition(at: lines, texts: table.shellTexts ?? []) ?? ([], 1)
+      if let first = line.first(where: { !$0.isWhitespace }), first != "#" {
+        for name in names.unlessEmpty ?? [Self.rest] {
+          positions[name, default: []].append(pieces.count)
+        }
+        let piece = Piece(names, lines.prefix(count))
+        if Self.function(in: line) != nil, piece.mayCallAnything {
+          dispatchers.insert(pieces.count)
+        }
+        pieces.append(piece)
+      }
+      lines = lines.dropFirst(count)
     }
-    return isRead ? Set(variables.values).sorted().joined() : nil
+    if pieces.contains(where: { $0.names.isEmpty && $0.text.hasPrefix("set -a") }) {
+      positions[Self.rest] = Array(pieces.indices)
+    }
   }
 
+  /// All that bears on code with these words; nil if nothing does.
+  func text(reachedBy words: Set<String>) -> String? {
+    var (seen, waiting, found) = (words, [Self.rest] + words, Set<Int>())
+    while let word = waiting.popLast() {
+      // As in `"stop_$service"`.
+      let names = word.hasSuffix("_") ? positions.keys.filter { $0.hasPrefix(word) } : [word]
+      for position in names.flatMap({ positions[$0] ?? [] }) where found.insert(position).inserted {
+        waiting += pieces[position].words.filter { seen.insert($0).inserted }
+      }
+    }
+    if !found.isDisjoint(with: dispatchers) { found = Set(pieces.indices) }
+    return found.isEmpty ? nil : found.sorted().map { pieces[$0].text }.joined(separator: "\n")
+  }
+
+  /// The words that use what an edit has replaced: `name` for a function, `$name` for a variable.
   func words(editedIn other: ShellDefinitions) -> [String] {
-    texts.filter { other.texts[$0.key] != $0.value }.map(\.key)
+    let kept = Set(other.pieces.map(\.text))
+    let replaced = pieces.filter { !kept.contains($0.text) }.flatMap(\.names)
+    return replaced.flatMap { [$0, "$" + $0] }
+      + (text(reachedBy: []) == other.text(reachedBy: []) ? [] : [Self.rest])
   }
 
-  private static func defined(in line: Substring) -> [String] {
-    func name(before mark: String, in text: Substring) -> String? {
-      let name = Substring(text.utf8.prefix(while: isWordByte))
-      return !name.isEmpty && text[name.endIndex...].drop { $0 == " " }.hasPrefix(mark)
-        ? String(name) : nil
+  /// What the first line begins to define, and how many lines that takes.
+  private static func definition(at lines: ArraySlice<Substring>, texts: [String])
+    -> (names: [String], count: Int)?
+  {
+    guard let line = lines.first, line.utf8.first.map(isWordByte) == true else { return nil }
+    if let name = function(in: line) {
+      return functions(within: line).map { ($0, 1) }
+        ?? length(ofFunctionAt: lines).map { ([name], $0) }
     }
-    guard line.utf8.first.map(isWordByte) == true else { return [] }
-    if let function = name(before: "(", in: line) { return [function] }
-    return line.split { $0 == " " || $0 == ";" }.compactMap { name(before: "=", in: $0) }.map {
-      "$" + $0
+    if let name = texts.first(where: { line.hasPrefix($0 + "='") }) {
+      return length(ofTextAt: lines).map { ([name], $0) }
     }
+    let assigned = line.split(separator: " ").compactMap { name(before: "=", in: $0) }
+    let isPlain = name(before: "=", in: line) != nil && !line.contains(";")
+    return isPlain && inherited.isDisjoint(with: assigned) ? (assigned, 1) : nil
+  }
+
+  private static func function(in line: Substring) -> String? {
+    guard line.hasPrefix("function ") else { return name(before: "(", in: line) }
+    let head = line.dropFirst("function ".count)
+    return name(before: "(", in: head) ?? name(before: "{", in: head)
+  }
+
+  /// Nil unless the line consists of whole functions.
+  private static func functions(within line: Substring) -> [String]? {
+    var (names, rest) = ([String](), line)
+    while !rest.isEmpty, rest.first != "#" {
+      var depth = 0
+      let end = rest.firstIndex { character in
+        depth += character == "{" ? 1 : character == "}" ? -1 : 0
+        return character == "}" && depth == 0
+      }
+      guard let name = function(in: rest), let end else { return nil }
+      names.append(name)
+      rest = rest[end...].dropFirst().drop { $0 == ";" || $0.isWhitespace }
+    }
+    return names
+  }
+
+  /// It ends with a bracket at the margin.
+  private static func length(ofFunctionAt lines: ArraySlice<Substring>) -> Int? {
+    let head = (lines.first ?? "").filter { !$0.isWhitespace }
+    let body = lines.dropFirst()
+    guard let end = body.firstIndex(where: { $0 == "}" || $0 == ")" || function(in: $0) != nil }),
+      body[end].count == 1, !head.contains(";}")
+    else { return nil }
+    return end - lines.startIndex + 1
+  }
+
+  /// The quoted text of a `shell NAME from FILE`, in which a quote is `'\''`.
+  private static func length(ofTextAt lines: ArraySlice<Substring>) -> Int? {
+    var isOpen = false
+    for (number, line) in lines.enumerated() {
+      var isEscaped = false
+      for byte in line.utf8 {
+        if byte == UInt8(ascii: "'"), !isEscaped { isOpen.toggle() }
+        isEscaped = !isOpen && byte == UInt8(ascii: "\\")
+      }
+      if !isOpen { return number + 1 }
+    }
+    return nil
+  }
+
+  private static func name(before mark: String, in text: Substring) -> String? {
+    let name = Substring(text.utf8.prefix(while: isWordByte))
+    return !name.isEmpty && text[name.endIndex...].drop { $0 == " " }.hasPrefix(mark)
+      ? String(name) : nil
+  }
+}
+
+extension ShellDefinitions {
+  /// Reads each environment's declarations once, since all its steps ask.
+  final class Cache {
+    private var known: [Int: ShellDefinitions] = [:]
+
+    func definitions(of environment: Int, in plan: Plan) -> ShellDefinitions {
+      let definitions = known[environment] ?? ShellDefinitions(plan.environments[environment])
+      known[environment] = definitions
+      return definitions
+    }
+  }
+}
+
+extension Plan {
+  /// The words of a step's code, and of the `shell` declarations that bear on it.
+  package func wordsOfCode(of step: Step) -> Set<String> {
+    let own = Set(step.codes.flatMap { SecretFlow.words(of: $0.text) })
+    guard step.codes.contains(where: \.isShell) else { return own }
+    let shell = ShellDefinitions(environments[step.environment]).text(reachedBy: own)
+    return own.union(SecretFlow.words(of: shell ?? ""))
   }
 }
