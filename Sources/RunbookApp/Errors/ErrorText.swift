@@ -146,7 +146,7 @@ package struct ErrorText {
     case .loop(let variable):
       return text(
         "the loop `for \(variable)` has started, and the edited runbook changes it",
-        "keep its variable, its list and its position, or start a new run")
+        "keep its variable, its list and its position, rewind, or start a new run")
     case .rolling(let block):
       return text(
         "the rolling block \(block) has started, and the edited runbook changes it",

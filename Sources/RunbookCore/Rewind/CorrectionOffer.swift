@@ -9,6 +9,8 @@ package struct CorrectionOffer: Sendable {
     package let accepted: [String]
     /// False if the edit contradicts those tasks, so that they have to run again.
     package var mayKeep: Bool = true
+    /// The steps whose rollback is edited, and runs as it was.
+    package var oldRollbacks: Set<StepPath> = []
 
     package init(plan: RewindPlan, kept: [TaskID], rerun: [String], accepted: [String]) {
       (self.plan, self.kept, self.rerun, self.accepted) = (plan, kept, rerun, accepted)
@@ -19,6 +21,9 @@ package struct CorrectionOffer: Sendable {
     package let rerun: [String]
     package let accepted: [String]
     package let mixed: [MixedRollback]
+    /// The failed tasks whose action had succeeded: those that run it again, and those that only check.
+    package var actingAgain: [TaskID] = []
+    package var rechecked: [TaskID] = []
 
     package init(rerun: [String], accepted: [String], mixed: [MixedRollback]) {
       (self.rerun, self.accepted, self.mixed) = (rerun, accepted, mixed)

@@ -118,6 +118,10 @@ package struct CorrectionReview: Sendable {
       rewinding = plan.map { RewindChoice($0, review, wish, in: state, by: person) }
     }
     offer.rewinding = rewinding?.offer
+    if let review, offer.rewinding != nil {
+      let old = RewindRepair(of: state, from: review.adoption).oldRollbacks
+      offer.rewinding?.oldRollbacks = old
+    }
     let isNamed =
       review?.used.isEmpty == false
       || !(wish.rerun + wish.accepted).meaning(uploads + onOldColumns, in: state).isEmpty

@@ -22,7 +22,21 @@ struct EndedTaskWishes {
         state.tasks[$0]?.hasSucceeded == true
       }
     }
-    for name in done { accepted += try Self.tasks(name, among: ByHand.tasks(in: state), state) }
+    // A command that has kept a step may be typed again. It does not vouch for that step's failed tasks.
+    let kept =
+      options.correction == nil
+      ? []
+      : ended.filter {
+        state.tasks[$0]?.hasSucceeded == true && state.corrections.outdatedTasks.contains($0)
+      }
+    for name in done {
+      if name.fitting(kept).isEmpty {
+        accepted += try Self.tasks(name, among: ByHand.tasks(in: state), state)
+      } else if options.correction?.isEmpty == false, !name.fitting(ByHand.tasks(in: state)).isEmpty
+      {
+        throw .noSuchDoubt(name, doubts: state.unsettled)
+      }
+    }
     // The command that has settled a doubt may simply have been typed again.
     let changes = rerun.filter { state.index.step($0.step)?.changesHost == true }
     let mark = Mark.of(changes.map { "\($0) \(state.tasks[$0]?.attempts.count ?? 0)" })

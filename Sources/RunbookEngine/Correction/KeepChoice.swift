@@ -62,7 +62,20 @@ struct KeepChoice {
         ? []
         : MixedRollback.foreseen(
           in: state.assuming([.resultsKept(from: outdated), .adopted(complete.adoption)]))
-      return .init(rerun: rerun.withoutRepeats, accepted: accepted.withoutRepeats, mixed: mixed)
+      var keeping = CorrectionOffer.Keeping(
+        rerun: rerun.withoutRepeats, accepted: accepted.withoutRepeats, mixed: mixed)
+      let renaming = StepRenaming(names: complete.adoption.renamed)
+      for id in ByHand.tasks(in: state) where ByHand.hasActed(id, in: state) {
+        let isAccepted = !wish.accepted.filter { !complete.used.contains($0) }.meaning(
+          [id], in: state
+        ).isEmpty
+        if isAccepted || complete.retriedChecks.contains(renaming(id)) {
+          keeping.rechecked.append(id)
+        } else if !complete.difference.removed.contains(id.step) {
+          keeping.actingAgain.append(id)
+        }
+      }
+      return keeping
     }
     return nil
   }

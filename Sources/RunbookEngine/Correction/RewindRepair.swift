@@ -15,6 +15,16 @@ struct RewindRepair {
       ? nil : Adoption(plan: plan, binding: binding, sources: edit.sources, by: person)
   }
 
+  /// The steps whose rollback is edited, and runs as it was all the same.
+  var oldRollbacks: Set<StepPath> {
+    let (used, edited) = (PlanIndex(repairedPlan), PlanIndex(edit.plan))
+    let steps = used.steps.filter { step in
+      let code = edited.step(edit.renamed[step.path] ?? step.path)?.rollbackText
+      return step.rollbackText != nil && code != nil && code != step.rollbackText
+    }
+    return Set(steps.map(\.path))
+  }
+
   /// Another row for a container is another container, in which there is nothing to undo.
   private var readdressed: Binding {
     var binding = state.binding

@@ -12,7 +12,7 @@ package struct CorrectionText {
   }
 
   /// Follows the lines of `DifferenceText`.
-  package var lines: [Line] { changedFiles + effects + mixing }
+  package var lines: [Line] { changedFiles + effects + retries + mixing }
 
   package var changedFiles: [Line] {
     ReportPage.grouped(offer.changedFiles, by: \.path).map { files in
@@ -29,7 +29,7 @@ package struct CorrectionText {
     guard let rewinding = offer.rewinding else { return [] }
     let plan = rewinding.plan
     let starts = plan.stretch.starts.map {
-      $0.path + state.place([TaskID($0.path, batch: $0.batch)])
+      name(of: $0.path) + state.place([TaskID($0.path, batch: $0.batch)])
     }
     let again = plan.repeated.filter { !rewinding.kept.contains($0) && !state.isLeftBehind($0) }
     let undone = plan.undone.filter { !state.isLeftBehind($0) }
@@ -41,17 +41,33 @@ package struct CorrectionText {
     }
     let stays = ReportPage.grouped(plan.irreversible.filter(Set(again).contains), by: \.step).map {
       ids in
-      let reason = state.index.step(ids[0].step)?.reasonForNoRollback ?? ""
-      return "\(ids[0].step)\(state.place(ids)) (\(reason)); it runs again"
+      let step = state.index.step(ids[0].step)
+      return "\(ids[0].step)\(state.place(ids)) (\(step?.reasonForNoRollback ?? "")); it runs again"
+        + (step?.unless.isEmpty == false ? " if its `unless` lets it" : "")
         + (rewinding.mayKeep ? ", unless you --accept it" : "")
     }
     let mixed = undone.compactMap { MixedRollback(of: $0, in: state) }.withoutRepeats
+    let old = undone.map(\.step).withoutRepeats.filter(rewinding.oldRollbacks.contains)
     return [Line("A rewind goes back to \(Words.list(starts)):")]
       + rows("can't undo", stays, .attention)
       + rows("asks first", mixed.map(\.text), .attention)
+      + rows(
+        "old code", old.map { "\($0) is undone with its old rollback, not the edited one" },
+        .attention)
       + rows("first runs", names(state.reinstatements(toUndo: undone)))
       + rows("undoes", names(undone))
       + rows("repeats", names(again)) + rows("keeps", names(rewinding.kept))
+  }
+
+  /// What keeping would mean for the steps that have failed after their action.
+  private var retries: [Line] {
+    guard let keeping = offer.keeping else { return [] }
+    let lead = offer.rewinding == nil ? "The run " : "Without a rewind, the run "
+    return [
+      ("repeats the action of ", keeping.actingAgain),
+      ("repeats only the checks of ", keeping.rechecked),
+    ]
+    .filter { !$1.isEmpty }.map { Line(lead + $0 + Words.list(names($1), most: 8) + ".") }
   }
 
   /// What keeping would mean for a later rollback.
@@ -87,10 +103,27 @@ package struct CorrectionText {
     }
     if let rewinding = offer.rewinding {
       let mark = offer.rewindMark(editMark: mark)
-      lines += Line("To rewind:  ")
+      // No edit can mend these, so the rewind may fail in the same way again.
+      let failed = given.contains(" --skip-rollback ") ? [] : state.skippableRollbacks
+      let stuck = failed.filter { state.tasks[$0]?.isUndoneBadly == true }
+        .map(\.step).withoutRepeats.filter(rewinding.oldRollbacks.contains)
+      if !stuck.isEmpty {
+        let words = offer.rewindWords + stuck.flatMap { ["--skip-rollback", $0] }
+        lines += Line(
+          "To rewind without the old rollback of \(Words.list(stuck)), which has failed:  "
+        )
+        .ending(with: command(words, rewinding.rerun, rewinding.accepted, mark))
+      }
+      lines += Line(stuck.isEmpty ? "To rewind:  " : "To try that rollback again:  ")
         .ending(with: command(offer.rewindWords, rewinding.rerun, rewinding.accepted, mark))
     }
     return [Line("Nothing was changed.")] + lines
+  }
+
+  /// A block without a name is known by its first words.
+  private func name(of path: String) -> String {
+    guard path.hasSuffix(")"), let node = state.index.node(named: path) else { return path }
+    return "`\(state.index.shortName(of: node))`"
   }
 
   /// Each step once, with its hosts and items.

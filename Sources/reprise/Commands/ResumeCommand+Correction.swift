@@ -50,6 +50,10 @@ extension ResumeCommand {
     if let refusal = review.refusal {
       throw .cannotRewind(refusal, state, manner.commands, given: otherOptions)
     }
+    if rewind, review.isEmpty, let choices = await choicesAboutSecrets(of: state, manner.commands) {
+      manner.output.write(choices.rendered(manner.style))
+      return .stopped
+    }
     let mark = correction.mark(of: review)
     let isAsSeen = seen.map { $0 == review.mark(of: mark) } ?? true
     let lines = correction.lines(
@@ -93,12 +97,8 @@ extension ResumeCommand {
     of state: RunState, changedFiles: [UploadedFile], _ manner: WatchedRun.Manner
   ) {
     if readsRunbook { return }
-    let read = try? EditedRunbook.of(
-      state, inputs: given.values(), inventory: given.inventory, runsAnsible: false)
-    let isEdited =
-      read?.review(state.corrected, rerun: [], accepted: []).difference.isEmpty == false
     let edited =
-      (isEdited ? ["\(state.plan.origin.file) or its inventory"] : [])
+      (isEdited(state) ? ["\(state.plan.origin.file) or its inventory"] : [])
       + changedFiles.map(\.path).withoutRepeats
     for file in edited {
       let line = Line(
@@ -108,6 +108,36 @@ extension ResumeCommand {
         line.ending(with: manner.commands.resume(state.runID, " --adopt"))
           .rendered(common.errorStyle))
     }
+  }
+
+  /// For a `--rewind` that has found no other correction. Nil if no secret has changed either.
+  @MainActor private func choicesAboutSecrets(of state: RunState, _ commands: Commands) async
+    -> [Line]?
+  {
+    let changed = await ChangedSecret.read(for: state)
+    let places = changed.flatMap(\.tasks).map(\.instance)
+    guard let first = Stretch(from: places, in: state.index).starts.first,
+      RewindPlan(to: [first], in: state).barrier == nil
+    else { return nil }
+    let step = Commands.quoted(TaskID(first.path, batch: first.batch).description)
+    let given = otherOptions(adopting: false)
+    return changed.map(\.line) + [Line("Nothing was changed.")]
+      + Line("To keep what is finished:  ").ending(with: commands.resume(state.runID, given))
+      + Line("To repeat it with the new value:  ")
+      .ending(with: commands.resume(state.runID, " --rewind-to " + step + given))
+  }
+
+  /// `--rewind-to` would repeat the code that the operator has just corrected, so what it offers includes the edit.
+  @MainActor func offeringEdits(of state: RunState) -> ResumeCommand {
+    var command = self
+    if !readsRunbook, !consent.confirmsAll, isEdited(state) { command.rewind = true }
+    return command
+  }
+
+  @MainActor private func isEdited(_ state: RunState) -> Bool {
+    let read = try? EditedRunbook.of(
+      state, inputs: given.values(), inventory: given.inventory, runsAnsible: false)
+    return read?.review(state.corrected, rerun: [], accepted: []).difference.isEmpty == false
   }
 
   @MainActor private func problems(of review: CorrectionReview, _ manner: WatchedRun.Manner)

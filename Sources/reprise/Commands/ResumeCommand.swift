@@ -151,6 +151,7 @@ struct ResumeCommand: Command {
         throw try await rolledBack(summary, manner, store)
       }
       let state = try await store.state(of: summary.id)
+      if case let offering = offeringEdits(of: state), offering.rewind != rewind { return try await offering.execute() }
       let read = try await self.correction(of: state)
       if let stop = try await agree(to: read, state, manner) { return stop }
       correction = read

@@ -61,7 +61,10 @@ import Synchronization
     var session = session
     try await session.settlePlaces(manner.hosts.access, manner.commands)
     do {
-      for answer in manner.answers { try answer.check(against: session.opening.state) }
+      // A rewind asks its questions again.
+      let state = session.opening.state
+      let ahead = state.corrections.rewind == nil || manner.answers.isEmpty ? state : state.assuming([.rewindEnded]).corrected
+      for answer in manner.answers { try answer.check(against: ahead) }
     } catch {
       await session.journal.release()
       throw error
@@ -104,7 +107,10 @@ import Synchronization
     await screen.close()
     interruptions.runIsOver()
     let newEvents = recorded.withLock(\.self)
-    if end != .stopped(.rewound) { await close(end, state, manner, hasRecorded: newEvents > 0) }
+    if end != .stopped(.rewound) {
+      manner.output.write(session.changedSecrets(standingIn: state).map(\.line).rendered(manner.style))
+      await close(end, state, manner, hasRecorded: newEvents > 0)
+    }
     let status =
       session.isRollbackRequested && end == .ended(.rolledBack) ? ExitStatus.done : ExitStatus(end)
     // Notifications may be slow. The result is already printed, so a signal may now end the process.
