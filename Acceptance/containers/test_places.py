@@ -136,6 +136,17 @@ class TwoDaemons(TwoDaemonsTest):
         self.assertEqual(self.staging.sh(self.name, "ls /srv"), "")
         self.assertEqual(self.prod.sh(self.name, "cat /srv/changed"), "precious\n")
 
+    def test_a_local_step_does_not_call_the_client_of_another_context(self):
+        note = f"step note {{ run `docker exec {self.name} touch /srv/noted` rollback `true` }}"
+        self.place.write("r", QUESTION + CHANGE + note)
+        self.reprise("run", "r", status=75)
+        self.docker("context", "use", "prod")
+        self.assertIn("a local step calls docker", self.reprise("resume", "r", "--yes", status=69))
+        self.assertEqual(self.prod.sh(self.name, "ls /srv"), "changed\n")
+        self.docker("context", "use", "staging")
+        self.reprise("resume", "r")
+        self.assert_staging_has("changed\nnoted\n")
+
     def test_a_client_behind_ssh_keeps_its_context(self):
         variables = [f"{name}={self.environment[name]}" for name in ("PATH", "DOCKER_CONFIG")]
         machine = Host(self.place, "machine", " ".join(variables))
@@ -307,10 +318,7 @@ class Aliases(TwoMachinesTest):
         self.assertTrue(self.precious.exists())
 
     def test_nor_does_a_resume_after_another_host_was_down(self):
-        listing = json.loads((self.place.runbooks / "h.json").read_text())
-        listing["_meta"]["hostvars"]["down"] = {"ansible_host": "127.0.0.1", "ansible_port": 1}
-        listing["ungrouped"]["hosts"].insert(0, "down")
-        (self.place.runbooks / "h.json").write_text(json.dumps(listing))
+        self.add_host("down", ansible_host="127.0.0.1", ansible_port=1)
         self.place.write(
             "r",
             """hosts both where name != ""
@@ -320,6 +328,95 @@ class Aliases(TwoMachinesTest):
         self.point_at(self.second.port)
         self.assertIn("web now leads to", self.reprise("resume", "r", "--without=down", status=64))
         self.assertTrue(self.precious.exists())
+
+    def add_host(self, name, **variables):
+        """Before `web`, at the first machine's address unless the variables say otherwise."""
+        listing = json.loads((self.place.runbooks / "h.json").read_text())
+        address = {"ansible_host": "127.0.0.1", "ansible_port": self.first.port}
+        listing["_meta"]["hostvars"][name] = variables or address
+        listing["ungrouped"]["hosts"] = [name, "web"]
+        (self.place.runbooks / "h.json").write_text(json.dumps(listing))
+
+    def test_nor_does_a_rollback_on_a_host_that_was_never_reached(self):
+        self.add_host("other")
+        self.place.write(
+            "r",
+            """hosts o is "other"
+            rollback undo { step purge on boxes { run `rm -f ~/changed` } }
+            step s on o { run `true` }""",
+        )
+        self.start()
+        self.point_at(self.second.port)
+        self.assertIn("web now leads to", self.reprise("rollback", "r", "--yes", status=69))
+        self.assertTrue(self.precious.exists())
+
+    def test_nor_does_an_approval_from_another_machine(self):
+        renamed = ["unshare", "--uts", "sh", "-c", 'hostname elsewhere && exec "$@"', "sh"]
+        self.start(status=75)
+        for machine, status in ((self.second, 64), (self.first, 0)):
+            self.point_at(machine.port)
+            engine = self.place.spawn(*renamed, REPRISE, "resume", "r", "--yes")
+            self.assertEqual(engine.wait(90), status)
+        self.assertEqual((self.changed.exists(), self.precious.read_text()), (True, "precious"))
+
+    def test_a_repair_covers_only_the_host_that_had_failed(self):
+        def point(port, web):
+            self.point_at(web.port)
+            with self.config.open("a") as config:
+                config.write(f"Host down\n HostName 127.0.0.1\n Port {port}\n")
+
+        self.add_host("down", ansible_ssh_common_args="-o IdentitiesOnly=yes")
+        self.place.write(
+            "r",
+            """hosts both where name != ""
+            rolling both by 1 { step s on both { run `rm -f ~/changed` rollback `:` } }""",
+        )
+        point(1, web=self.first)
+        self.start("--reconnect-for=1s", status=69)
+        point(self.first.port, web=self.second)
+        self.assertIn("web now leads to", self.reprise("resume", "r", status=64))
+        point(self.first.port, web=self.first)
+        self.reprise("resume", "r")
+        self.assertTrue(self.precious.exists())
+
+    def test_and_those_that_share_its_corrected_setting(self):
+        def point(port):
+            self.config.write_text(f"Host down web\n HostName 127.0.0.1\n Port {port}\n")
+
+        self.add_host("down", ansible_ssh_common_args="-o IdentitiesOnly=yes")
+        self.place.write(
+            "r",
+            """hosts both where name != ""
+            rolling both by 1 { step s on both { run `echo $host >>~/changed` rollback `:` } }""",
+        )
+        point(1)
+        self.start("--reconnect-for=1s", status=69)
+        point(self.first.port)
+        self.reprise("resume", "r")
+        self.assertEqual(self.changed.read_text(), "down\nweb\n")
+
+    def test_an_override_for_an_edited_address_covers_no_other_host(self):
+        self.add_host("other")
+        self.place.write(
+            "r",
+            'hosts o is "other" step a on o { run `true` rollback `:` }'
+            + QUESTION
+            + "step s on boxes { run `rm ~/changed` rollback `:` }",
+        )
+        self.start(status=75)
+        self.add_host("other", ansible_host="127.0.0.1", ansible_port=self.second.port)
+        self.point_at(self.second.port)
+        adopt = ("resume", "r", "--adopt", "--yes", "--override=replaced-host")
+        self.assertIn("web now leads to", self.reprise(*adopt, status=64))
+
+    def test_a_backup_identifies_a_machine_after_gc(self):
+        self.changed.write_text("old")
+        self.place.write("r", f'step s on boxes {{ write "{self.changed}" {{ content "new" }} }}')
+        self.start()
+        self.reprise("gc", "--identity=key", "--known-hosts=known")
+        self.point_at(Host(self.place, "moved").port)
+        self.reprise("rollback", "r", "--yes")
+        self.assertEqual(self.changed.read_text(), "old")
 
     def test_the_alias_of_a_jump_host_counts_too(self):
         def jump_through(machine):

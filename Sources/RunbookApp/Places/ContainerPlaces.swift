@@ -16,17 +16,24 @@ package enum ContainerPlaces {
     for (position, host) in binding.hosts.enumerated() {
       guard let client = host.containerClient.map(\.placeKey) else { continue }
       if known[client] == nil, client.machine == nil {
-        let command = ContainerCommand(client)
-        let answer = try? Program.run(
-          "/bin/sh", ["-c", command.survey], seconds: Limits.connectSeconds)
-        let place = command.place(in: answer?.output ?? [])
-        if client.program == .kubectl { try KubernetesVariables(command, place).requireAgreement() }
+        let place = present(of: client)
+        if client.program == .kubectl {
+          try KubernetesVariables(ContainerCommand(client), place).requireAgreement()
+        }
         try requireSameEndpoint(place, of: host, as: earlier)
         known.updateValue(place, forKey: client)
       }
       binding.hosts[position].place = known[client] ?? nil
     }
     return binding
+  }
+
+  /// Where a client on this machine leads now.
+  static func present(of client: ContainerClient) -> HostPlace? {
+    let command = ContainerCommand(client)
+    let answer = try? Program.run(
+      "/bin/sh", ["-c", command.survey], seconds: Limits.connectSeconds)
+    return command.place(in: answer?.output ?? [])
   }
 
   /// A row that differs from one of the run's only in its namespace means the same cluster, whatever is current now.

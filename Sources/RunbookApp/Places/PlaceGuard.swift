@@ -6,12 +6,12 @@ import RunbookTransport
 
 /// Keeps a run off a machine or a container that only has the name of one of its hosts.
 ///
-/// If a host that the run has reached may be another one now, it must have the run's directory. Then it is the same
-/// one under a new address.
+/// If a host that the run has reached may be another one now, it must have the run's directory or one of its backups.
+/// Then it is the same one under a new address.
 struct PlaceGuard: Transport {
   private struct Doubt {
     let refusal: TransportError
-    /// The name leads to another host of the run, which has the directory too.
+    /// Nothing on the host could settle it: the run has left nothing there, or the name leads to another of its hosts.
     var isCertain: Bool = false
   }
 
@@ -20,20 +20,29 @@ struct PlaceGuard: Transport {
   private let run: String
   /// By the host's name.
   private let doubts: [String: Doubt]
+  /// Those who may have backups of the run. Without a tag, a backup could be another run's.
+  private let keepers: Set<String?>
+  private let clients: LocalClients?
 
   init(_ transport: any Transport, for state: RunState, _ access: HostAccess) async {
-    let reached = state.binding.hosts.filter { state.hosts[.host($0.name)]?.directoryID != nil }
-    let moved = await MachinePlaces.moved(among: reached, access)
+    let reached = state.binding.hosts.filter { state.hasReached($0.name) }
     let places = Set(reached.compactMap { $0.sshLogin?.place })
+    // Going forward, `settlePlaces` has compared the others.
+    let isUndoing = state.rollbacks[Instance("")] != nil
     var doubts: [String: Doubt] = [:]
-    for host in reached {
-      if let now = moved[host.name], let login = host.sshLogin, let meant = login.place {
-        let refusal = TransportError.refused(
-          "\(login.name) now leads to \(now), but this run worked on \(meant)",
-          remedy: "\(SSHPlaces.remedy), or change its address in the inventory "
-            + "and resume with --adopt")
-        doubts[host.name] = Doubt(refusal: refusal, isCertain: places.contains(now))
-      } else if Self.isOnEnginesMachine(host), let origin = state.hosts[.host(host.name)]?.machine,
+    for host in await MovedHost.all(
+      in: state, access, where: { isUndoing || state.hasReached($0.name) })
+    {
+      let isReached = state.hasReached(host.name)
+      let refusal = TransportError.refused(
+        "\(host.login) now leads to \(host.now), but this run \(isReached ? "worked on" : "was started for") \(host.meant)",
+        remedy: "\(SSHPlaces.remedy), or change its address in the inventory "
+          + "and resume with --adopt")
+      doubts[host.name] = Doubt(
+        refusal: refusal, isCertain: !isReached || places.contains(host.now))
+    }
+    for host in reached where doubts[host.name] == nil {
+      if Self.isOnEnginesMachine(host), let origin = state.hosts[.host(host.name)]?.machine,
         origin != Person.current.machine, !state.owner.acceptsOtherMachines
       {
         let refusal = TransportError.refused(
@@ -54,6 +63,9 @@ struct PlaceGuard: Transport {
     }
     (self.transport, self.doubts) = (transport, doubts)
     run = state.description?.nameOnHosts ?? ""
+    keepers =
+      state.description?.tag == nil || doubts.isEmpty ? [] : Set(state.keeping.flatMap(state.users))
+    clients = state.owner.acceptsOtherMachines ? nil : LocalClients(of: state)
   }
 
   func connect(
@@ -61,9 +73,12 @@ struct PlaceGuard: Transport {
     receive: @escaping @Sendable (HostReport) -> Void
   ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts) {
     if let doubt = destination.host.flatMap({ doubts[$0.name] }) {
-      guard !doubt.isCertain, try await hasDirectory(at: destination) else {
+      guard !doubt.isCertain, try await hasTraces(at: destination) else {
         throw doubt.refusal
       }
+    }
+    if destination == .local, let clients, let refusal = await blocking(clients.refusal) {
+      throw refusal
     }
     return try await transport.connect(to: destination, handshake: handshake, receive: receive)
   }
@@ -82,7 +97,7 @@ struct PlaceGuard: Transport {
     return place.endpoint.hasPrefix("/") || place.endpoint.hasPrefix("unix:")
   }
 
-  private func hasDirectory(at destination: Destination)
+  private func hasTraces(at destination: Destination)
     async throws(TransportError) -> Bool
   {
     let clock = SystemClock()
@@ -90,9 +105,13 @@ struct PlaceGuard: Transport {
       transport, to: destination, name: "visit-\(clock.now().milliseconds)-\(getpid())",
       clock: clock)
     do throws(TransportError) {
-      let directories = try await RemoteState.directories(inquiry)
+      var isFound = try await RemoteState.directories(inquiry).contains { $0.path == run }
+      for user in keepers where !isFound {
+        let backups = try? await RemoteState.keptFiles(of: user, inquiry)
+        isFound = backups?.contains { $0.run == run } == true
+      }
       await inquiry.close()
-      return directories.contains { $0.path == run }
+      return isFound
     } catch {
       await inquiry.close()
       throw error

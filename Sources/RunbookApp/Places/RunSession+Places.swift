@@ -21,62 +21,55 @@ extension RunSession {
     }
   }
 
-  /// For the hosts that the run has yet to reach. `PlaceGuard` asks the others themselves.
+  /// Refuses early for the hosts that the run has yet to reach, and journals the moves that are accepted. `PlaceGuard`
+  /// looks after the rest, since a rollback may not need a host at all.
   private mutating func compareAliases(_ access: HostAccess, _ commands: Commands)
     async throws(CommandError)
   {
     let (state, isAccepted) = (opening.state, acceptsOtherMachines)
-    // Another machine has its own way to the same hosts.
-    let origin = state.description?.resolvedOn ?? state.description?.machine
-    guard isAccepted || origin == Person.current.machine && state.rollbacks[Instance("")] == nil
-    else { return }
-    let hosts = state.binding.hosts.filter {
-      (isAccepted || state.hosts[.host($0.name)]?.directoryID == nil)
-        && state.abandonedHosts[$0.name] == nil
-    }
-    let moved = await MachinePlaces.moved(among: hosts, access)
-    if moved.isEmpty { return }
-    let isRepair = await isRepaired(access)
+    let moved = await MovedHost.all(in: state, access) { isAccepted || !state.hasReached($0.name) }
+    // A corrected port or jump host also serves the hosts that were not tried.
+    let repairs = Set(moved.filter { hadFailed($0.name) }.flatMap(\.changes))
     var accepted: [PlacedHost] = []
-    for host in hosts {
-      guard let now = moved[host.name], let login = host.sshLogin, let meant = login.place else {
-        continue
-      }
-      let change = "\(login.name) now leads to \(now), but run \(run) was started for \(meant)"
-      guard isAccepted || isRepair else {
+    for host in moved {
+      let change =
+        "\(host.login) now leads to \(host.now), but run \(run) was started for \(host.meant)"
+      if isAccepted || host.changes.isSubset(of: repairs) {
+        Output.error.write("warning: \(Printable.text(change))\n")
+        accepted.append(PlacedHost(host.name, machine: host.now))
+      } else if state.rollbacks[Instance("")] == nil {
+        let elsewhere = state.otherOrigin.map {
+          "continue on \($0); only if both lead to the same machine, add"
+            + Safeguard.flag([.replacedHost])
+        }
         throw .usage(
           change,
-          help: "\(SSHPlaces.remedy) and resume, or start again:  "
+          help: elsewhere ?? "\(SSHPlaces.remedy) and resume, or start again:  "
             + commands.beginAnew(state))
       }
-      Output.error.write("warning: \(Printable.text(change))\n")
-      accepted.append(PlacedHost(host.name, machine: now))
     }
     opening.place(accepted)
   }
 
-  /// The operator has typed `--override replaced-host`. A rewind hands on all of `--ignore-drift` by name.
+  /// The operator has typed `--override replaced-host`, and not for an address that an edited inventory has changed.
+  /// A rewind hands on all of `--ignore-drift` by name.
   private var acceptsOtherMachines: Bool {
     if before.owner.stopReason == .rewound, before.owner.ignoresDrift { return false }
+    if opening.state.corrected.hosts.values.contains(where: \.isReaddressed) { return false }
     return opening.facts.contains {
       if case .overridden(.replacedHost, _) = $0.event { true } else { false }
     }
   }
 
-  /// Whether a host that could not be reached in its place leads elsewhere now. Then the configuration was wrong, perhaps
-  /// also for the hosts that were not tried.
-  private func isRepaired(_ access: HostAccess) async -> Bool {
-    let owner = before.owner
-    let failed = before.binding.hosts.filter { host in
-      let target: Target = .host(host.name)
-      if case .givenUp(_, let remedy?)? = owner.connections[target],
-        remedy.hasPrefix(SSHPlaces.remedy)
-      {
-        return false
-      }
-      return owner.giveUpCauses[target] != nil || owner.awaited[target] != nil
+  /// Whether the host could not be reached in its place. If it leads elsewhere now, the configuration was wrong.
+  private func hadFailed(_ host: String) -> Bool {
+    let (owner, target) = (before.owner, Target.host(host))
+    if case .givenUp(_, let remedy?)? = owner.connections[target],
+      remedy.hasPrefix(SSHPlaces.remedy)
+    {
+      return false
     }
-    return await !MachinePlaces.moved(among: failed, access).isEmpty
+    return owner.giveUpCauses[target] != nil || owner.awaited[target] != nil
   }
 
   /// For a run that was queued, or stored by an older release, and has reached no host.

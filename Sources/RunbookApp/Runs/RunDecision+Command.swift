@@ -78,7 +78,7 @@ extension Safeguard {
     case "accept", "rerun", "skip-rollback", "rewind": [.laterRuns] + calendar
     case "exec": calendar
     case "resume": allCases
-    case "rollback": [.reinstalledHost, .rollbackLock, .lostCopy, .laterRuns]
+    case "rollback": [.reinstalledHost, .replacedHost, .rollbackLock, .lostCopy, .laterRuns]
     default: []
     }
   }
