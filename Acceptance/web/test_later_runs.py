@@ -38,6 +38,15 @@ class LaterRuns(ServedTest):
         self.assertEqual(self.current(), "1")
         self.assertIn("later-runs", self.place.reprise("history", old))
 
+    def test_a_dry_run_names_them_while_a_third_run_holds_the_lock(self):
+        self.place.write("work", "input v: int " + LOCK + 'step go { confirm "Go?" }' + SWITCH)
+        for version in (1, 2):
+            self.place.reprise("run", "work", f"--input=v={version}", "--yes")
+        new, old = self.place.runs()
+        self.place.reprise("run", "work", "--input=v=3", status=75)
+        preview = self.place.reprise("rollback", old["run"], "--dry-run", warnings=True)
+        self.assertIn(new["run"], preview)
+
     def test_a_file_that_the_run_has_yet_to_write_counts(self):
         old, _ = self.overtake(self.writing())
         self.place.reprise("resume", old, status=75)

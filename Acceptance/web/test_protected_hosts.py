@@ -102,6 +102,35 @@ class ProtectedHosts(HostsTest):
         self.rules(FROZEN, staging="inventory = prod.csv\ninput = base=live")
         self.assertNotIn("warning", self.plain("--environment=staging"))
 
+    def test_so_are_values_that_only_the_stranger_sets(self):
+        self.configure("inventory = prod.csv", "inventory = prod.csv\ninput = base=scratch")
+        self.assertIn("prod-1 is a host of prod too", self.plain("--environment=staging"))
+
+    def test_a_freeze_lets_a_run_read_its_hosts(self):
+        self.rules(FROZEN)
+        prod, staging = (self.place.directory / f"{name}.csv" for name in ("prod", "staging"))
+        both = prod.read_text() + staging.read_text().split("\n", 1)[1]
+        (self.place.directory / "both.csv").write_text(both)
+        head = 'inventory "../both.csv" hosts source is "prod-1" hosts db is "staging-1"\n'
+        self.place.write(
+            "work", head + "step look on source { output base from `echo copy` }" + ACT
+        )
+        self.plain()
+        self.assertEqual(self.acted(), ["staging-1 copy"])
+
+    def test_a_later_run_under_another_limit_holds_up_no_resume(self):
+        prod, staging = (self.place.directory / f"{name}.csv" for name in ("prod", "staging"))
+        prod.write_text(prod.read_text() + staging.read_text().split("\n", 1)[1])
+        gate = 'lock "db" step gate on db { check `test $host != prod-1 || test -e ~/fixed` }'
+        self.place.write("work", HOSTS + gate + ACT)
+        self.run_in("prod", "work", "--limit=prod-1", status=1)
+        failed = self.place.runs()[0]["run"]
+        self.run_in("prod", "work", "--limit=staging-1")
+        self.place.reprise("resume", failed, status=1)
+        (self.place.directory / "fixed").touch()
+        self.run_in("prod", "work", "--limit=prod-1")
+        self.place.reprise("resume", failed, status=75)
+
     def test_an_adoption_names_the_hosts_of_an_environment(self):
         self.place.write("work", HOSTS + ASK)
         self.plain("--inventory=staging.csv", status=75)

@@ -144,7 +144,7 @@ package struct Admission: Sendable {
         own.inventory == other.inventory
         ? footprint.names : footprint.shared(with: other, runsPrograms: false)
       return hosts?.unlessEmpty.map {
-        "\(Self.words($0, of: other)) too, which sets another `\(value)`: check the `inventory` of \(own.name) in \(own.file)"
+        "\(Self.words($0, of: other)) too, which has another `\(value)`: check the `inventory` of \(own.name) in \(own.file)"
       }
     }
   }

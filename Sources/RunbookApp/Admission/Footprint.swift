@@ -12,9 +12,18 @@ struct Footprint: Sendable {
   /// - Parameter inventory: the one that was given instead of the declared one.
   init(of plan: Plan, _ binding: Binding, runbook: String, inventory: String?) {
     let omitted = Set(binding.omitted ?? [])
-    let changes = PlanIndex(plan).steps.contains { $0.changesHost && !omitted.contains($0.path) }
+    let state = RunState(plan: plan, binding: binding)
+    let steps = state.index.steps.filter { !omitted.contains($0.path) }
+    let changes =
+      steps.contains(where: \.changesHost)
+      ? steps.filter { $0.changesHost || $0.rollbackText != nil } : []
+    let selected = Set(
+      changes.flatMap { [$0.group, $0.delegate].compactMap(\.self) }.withoutRepeats.flatMap(
+        state.pool))
+    // A local step may act on any of them through an API.
+    let isOpenEnded = changes.contains { $0.group == nil }
     self.plan = plan
-    hosts = changes ? binding.hosts : []
+    hosts = binding.hosts.filter { isOpenEnded || selected.contains($0.name) }
     self.runbook = binding.command == nil ? runbook : nil
     hasDeclaredInventory = inventory == nil
   }

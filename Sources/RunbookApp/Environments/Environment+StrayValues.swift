@@ -42,13 +42,12 @@ extension Environment {
       for: edited.plan, given: Dictionary(given) { $1 }, in: directory.isEmpty ? "." : directory)
   }
 
-  /// An input or secret of the plan that the other environment sets, and not as this one does.
+  /// An input or secret of the plan that the two environments set differently, or that only one of them sets.
   func firstValue(of plan: Plan, unlike other: Environment) -> String? {
-    let input = other.inputs(of: plan).filter { inputs[$0.key] != $0.value }.keys.min()
+    let input = plan.inputs.map(\.name).filter { inputs[$0] != other.inputs[$0] }.min()
     return input
       ?? plan.allSecrets.map(\.name).first { name in
         switch (secrets[name], other.secrets[name]) {
-        case (_, nil): false
         case (.command(let own)?, .command(let theirs)?): own.text != theirs.text
         case (let own, let theirs): own != theirs
         }

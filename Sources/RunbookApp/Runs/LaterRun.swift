@@ -12,9 +12,9 @@ package struct LaterRun: Sendable {
   var copiedTo: String?
 
   /// The newest of those whose changes are still in place. A run that holds one of the locks now keeps the rollback
-  /// from starting anyway, so then there are none.
+  /// from starting anyway, so then there are none, except for a preview.
   @MainActor package static func all(
-    after old: RunState, forRewind: Bool = false, in store: any RunStore
+    after old: RunState, forRewind: Bool = false, isPreview: Bool = false, in store: any RunStore
   )
     async throws(JournalError) -> [LaterRun]
   {
@@ -23,7 +23,10 @@ package struct LaterRun: Sendable {
     // Consent to resume or rewind the run is no consent to roll it back.
     let isUnderway = forRewind ? old.corrections.rewind != nil : old.rollbacks[Instance("")] != nil
     let overridden = isUnderway ? old.laterRunsConsent.toUndo : nil
-    return try await all(meeting: own, of: old, in: store) { _ in max(first, overridden ?? first) }
+    return try await all(meeting: own, of: old, for: isPreview ? .preview : .rollback, in: store) {
+      _ in
+      max(first, overridden ?? first)
+    }
   }
 
   /// The runs that have acted since a stopped one began, and whose work it could overwrite if it went on. A one-off
@@ -43,16 +46,18 @@ package struct LaterRun: Sendable {
       consent.leftQueueAt, old.plan.yields ? own.first : nil, anew ? nil : consent.toGoOn,
     ]
     let since = passed.compactMap(\.self).max() ?? started
-    return try await all(meeting: own, of: old, in: store) { run in
+    return try await all(meeting: own, of: old, for: .resume, in: store) { run in
       if run.isOneOff { return nil }
       // What an older run did before this one's first change is not later work in any sense.
       return run.started > started ? since : own.first.map { max($0, since) }
     }
   }
 
+  private enum Purpose { case resume, rollback, preview }
+
   /// - Parameter start: from when a run's work counts; nil if none of it does.
   @MainActor private static func all(
-    meeting own: Changes, of old: RunState, in store: any RunStore,
+    meeting own: Changes, of old: RunState, for purpose: Purpose, in store: any RunStore,
     since start: (RunSummary) -> Timestamp?
   ) async throws(JournalError) -> [LaterRun] {
     let locks = Set(old.lockNamesOfPlan + old.lockNames)
@@ -72,7 +77,9 @@ package struct LaterRun: Sendable {
         continue
       }
       let state = try await store.state(of: run.id)
-      if state.outcome == nil, !locks.isDisjoint(with: state.lockNames) { return [] }
+      if purpose != .preview, state.outcome == nil, !locks.isDisjoint(with: state.lockNames) {
+        return []
+      }
       let changes = Changes(of: state, since: since, withDirectories: own.hasDirectories)
       let files = changes.files.flatMap { place, paths -> [String] in
         let ownPaths: [String] = ownPlaces.matches(of: place).flatMap { own.files[$0] ?? [] }
@@ -87,8 +94,14 @@ package struct LaterRun: Sendable {
         && changes.hosts.compactMap(state.host(named:)).allSatisfy(ownHosts.contains)
       let namesakes: [String] =
         isSamePlace ? state.declaredLockNames.filter(old.declaredLockNames.contains) : []
+      // Two runs of one runbook, each with a `--limit` of its own.
+      let isApart =
+        purpose == .resume && !changes.hasLocalChanges && run.identity == old.identity
+        && changes.hosts.allSatisfy { name in
+          old.binding.outside?.contains { $0.name == name } == true
+        }
       let shared: [String] =
-        changes.first == nil
+        changes.first == nil || isApart
         ? []
         : (state.lockNamesOfPlan + state.lockNames).withoutRepeats.filter(locks.contains)
           .unlessEmpty
@@ -140,6 +153,7 @@ private struct Changes {
   /// When the first of these actions started.
   private(set) var first: Timestamp?
   private(set) var hosts: Set<String> = []
+  private(set) var hasLocalChanges: Bool = false
   private(set) var files: [Whereabouts: Set<String>] = [:]
   /// Whether the destination of a directory upload is among the paths.
   let hasDirectories: Bool
@@ -154,7 +168,7 @@ private struct Changes {
         continue
       }
       first = min(first ?? start, start)
-      if let host = task.id.host { hosts.insert(host) }
+      if let host = task.id.host { hosts.insert(host) } else { hasLocalChanges = true }
       guard let step = state.index.step(task.id.step), step.changesFiles else { continue }
       addFiles(of: task.id, step, in: state, isAhead: false)
     }

@@ -78,7 +78,7 @@ struct RollbackCommand: Command {
     state = state.assuming(leaving)
     let override = pastPointOfNoReturn ? .flag : state.fileOverride
     let isCopyLost = copyIsLost || overrides.contains(.lostCopy)
-    let later = state.copiedTo == nil || isCopyLost ? try await LaterRun.all(after: state, in: store) : []
+    let later = state.copiedTo == nil || isCopyLost ? try await LaterRun.all(after: state, isPreview: dryRun, in: store) : []
     if dryRun {
       question(about: later, manner).show()
       let preview = state.rollbackPreview(pastPointOfNoReturn: override != nil)

@@ -18,7 +18,7 @@ struct UnlockCommand: Command {
       exists, use `reprise close` there. Nothing is undone.
 
       Frees nothing, and exits with 76, while an action of the holder is running on the hosts or \
-      here. It can't see a holder that is waiting, or local steps elsewhere. \
+      here. It can't see a holder that is waiting, or its steps anywhere else. \
       Log in as the account that took the locks. Freeing them is recorded as a run.
       """)
   static let isOutputOnly: Bool = false
@@ -72,10 +72,10 @@ struct UnlockCommand: Command {
       if try await isAtWork(on: inquiry) { busy.append("this machine") }
     }
     if let status = try await refusal(of: found, busy: busy, store) { return status }
-    let unseen = here == .done ? " on another machine or account" : ""
+    let asked = places.map(\.name) + (here == .done ? ["this machine"] : [])
     Output.error.write(
       "warning: can't check whether \(Printable.text(found[0].lock.who)), is waiting, "
-        + "or running a local step\(unseen)\n")
+        + "or running a step elsewhere than on \(Printable.text(Words.list(asked, most: 8)))\n")
     let runbook = try CommandRunbook(
       HostLock.removal(of: found.map(\.lock)), titled: "unlock \(holder)",
       on: found.map(\.host).withoutRepeats)
