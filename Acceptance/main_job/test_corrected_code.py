@@ -159,3 +159,19 @@ def test_a_rewind_takes_an_answer_to_a_question_that_it_repeats(desk):
     desk.run("--answer=workers=2", status=1)
     desk.reprise("resume", "--rewind", "--input=v=2", "--answer=workers=5", "--yes")
     assert words(desk, "installed") == ["2", "5"]
+
+
+def test_a_script_that_may_have_read_a_corrected_input_is_named(desk):
+    (desk.runbooks / "deploy.sh").write_text('echo "$version" > deployed\n')
+    desk.write(
+        "work",
+        """input version = "v2"
+        step plain { run `true` rollback `true` }
+        step deploy { run `sh deploy.sh` rollback `rm deployed` }
+        step ok { check version == "v3" }""",
+    )
+    desk.run(status=1)
+    correction = ("resume", "--adopt", "--input=version=v3")
+    assert "--rewind-to deploy" in desk.reprise(*correction, status=75)
+    desk.reprise(*correction, "--rewind-to=deploy", "--yes")
+    assert words(desk, "deployed") == ["v3"]

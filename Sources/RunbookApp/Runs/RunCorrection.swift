@@ -41,9 +41,9 @@ package struct RunCorrection: Sendable {
     -> [Line]
   {
     let offer = CorrectionText(review.offer, commands: commands)
+    let isTaken = isConfirmed && review.isSettled && review.rewind == nil
     let effects =
-      isConfirmed && review.isSettled && review.rewind == nil
-      ? offer.changedFiles + offer.mixing : offer.lines
+      (isTaken ? offer.changedFiles + offer.mixing : offer.lines) + unseenReaders(review)
     guard let edited, !review.difference.isEmpty || effects.isEmpty else { return effects }
     let text = DifferenceText(
       review.difference, of: review.offer.state, to: edited.plan, edited.binding, commands: commands
@@ -53,6 +53,30 @@ package struct RunCorrection: Sendable {
       return text.lines + effects
     }
     return text.lines + text.repeated(adoption.repeated) + text.kept(adoption.keptValues) + effects
+  }
+
+  /// All inputs are in the environment of a script on a host, and nobody can tell here whether it reads them.
+  private func unseenReaders(_ review: CorrectionReview) -> [Line] {
+    let state = review.offer.state
+    let inputs = (edited?.binding.inputs ?? [:]).filter { state.binding.inputs[$0] ?? $1 != $1 }
+    if inputs.isEmpty { return [] }
+    let differing = Set(review.difference.changed.map(\.step))
+    let repeated = Set(review.offer.rewinding?.plan.repeated ?? [])
+    let finished = Set(
+      state.tasks { $0.hasSucceeded && $0.isTouched && !repeated.contains($0.id) }.map(\.id.step))
+    let steps = state.index.steps.filter { step in
+      finished.contains(step.path) && !differing.contains(step.path) && !step.changesFiles
+        && step.action?.code?.text.contains(#/(?:^|\s)\./\S|\.(?:sh|py|pl|rb)(?:$|[\s"';])/#)
+          == true
+    }
+    guard let first = steps.first else { return [] }
+    let names = Words.list(inputs.keys.sorted().map { "$" + $0 }, most: 8)
+    return [
+      Line(
+        "A script may have read the old \(names) in \(Words.list(steps.map(\.path), most: 8)).",
+        .attention),
+      Line("If so, add --rewind-to \(Commands.quoted(first.path))."),
+    ]
   }
 
   /// Identifies the changes that a person has seen, for `--seen`.
