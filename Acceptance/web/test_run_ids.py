@@ -1,9 +1,11 @@
 """A state gives out an id once, also across `archive`. Hosts tell apart the runs of two states."""
 
 import json
+import os
 
 import pytest
 from configured import ConfiguredTest
+from saved_state import FIXTURES, load, save
 from served import REPRISE, ServedTest
 
 
@@ -59,6 +61,29 @@ class RunIDs(ConfiguredTest):
 @pytest.mark.usefixtures("postgres")
 class SharedRunIDs(RunIDs):
     pass
+
+
+class StoredIDs(ServedTest):
+    """RECORD=VERSION saves a state whose first run, named by the file, was archived."""
+
+    def start(self, letter):
+        self.place.reprise("run", "work", f"--start-key={letter * 32}-{'b' * 32}")
+        return self.place.runs()[0]["run"]
+
+    def test_an_id_that_an_earlier_version_has_archived_is_not_given_out(self):
+        self.place.write("work", "step s { check `true` }")
+        state = self.place.directory / "state"
+        state.mkdir(mode=0o700)
+        if version := os.environ.get("RECORD"):
+            archived = self.start("a")
+            self.start("c")
+            self.place.reprise("archive", "--older-than=0", "--to=old")
+            (state / "people").touch()
+            return save(self.place, None, FIXTURES / "archived" / f"{version}_{archived}")
+        (file,) = FIXTURES.glob("archived/2027-01_*.sqlite")
+        load(self.place, None, file)
+        archived, new = file.stem.split("_")[1], self.start("a")
+        self.assertTrue(new.startswith(archived) and new != archived, new)
 
 
 class TwoStates(ServedTest):
