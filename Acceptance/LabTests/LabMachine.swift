@@ -149,7 +149,8 @@ struct WithLab: SuiteTrait, TestScoping {
     let before = try LabMachine.network()
     try killedUpLeavesNothing()
     let started = Date()
-    print(try LabMachine.must("lab/up", within: 600))
+    // With an empty cache it builds its images, beside three other suites.
+    print(try LabMachine.must("lab/up", within: 1500))
     print("lab/up took \(Int(Date().timeIntervalSince(started))) s")
     do {
       #expect(try LabMachine.network() == before, "the lab is in the machine's own network")
