@@ -19,18 +19,8 @@ final class Browser {
 
   init() async throws {
     place = try Workplace()
-    let log = place.directory + "/driver.log"
-    driver = try SpawnedProcess("/usr/bin/chromedriver", ["--port=0"], log: log)
-    var port: Substring?
-    _ = await waitUntil(.seconds(20)) {
-      let text = (try? String(contentsOfFile: log, encoding: .utf8)) ?? ""
-      port = text.firstMatch(of: /successfully on port (\d+)/)?.1
-      return port != nil
-    }
-    guard let port else {
-      driver.end()
-      throw TestFailure("chromedriver does not begin")
-    }
+    let (driver, port) = try await Self.startDriver(in: place.directory)
+    self.driver = driver
     address = "http://127.0.0.1:\(port)/session"
     let arguments = [
       "--headless=new", "--no-sandbox", "--disable-gpu",
@@ -170,5 +160,23 @@ final class Browser {
       throw TestFailure("\(error): \(answer.text)")
     }
     return object?["value"]
+  }
+
+  /// The driver takes a port that is free for one IP version, and exits if another test has it for the other.
+  private static func startDriver(in directory: String) async throws -> (SpawnedProcess, Substring) {
+    var text = ""
+    for attempt in 1...3 {
+      let log = directory + "/driver-\(attempt).log"
+      let driver = try SpawnedProcess("/usr/bin/chromedriver", ["--port=0"], log: log)
+      var port: Substring?
+      _ = await waitUntil(.seconds(45)) {
+        text = (try? String(contentsOfFile: log, encoding: .utf8)) ?? ""
+        port = text.firstMatch(of: /successfully on port (\d+)/)?.1
+        return port != nil || text.contains("Exiting")
+      }
+      if let port { return (driver, port) }
+      driver.end()
+    }
+    throw TestFailure("chromedriver does not begin: " + text)
   }
 }
