@@ -175,3 +175,17 @@ def test_a_script_that_may_have_read_a_corrected_input_is_named(desk):
     assert "--rewind-to deploy" in desk.reprise(*correction, status=75)
     desk.reprise(*correction, "--rewind-to=deploy", "--yes")
     assert words(desk, "deployed") == ["v3"]
+
+
+def test_a_function_whose_name_a_step_computes_is_corrected(desk):
+    desk.write(
+        "work",
+        """input service = "web"
+        shell `web_deploy() { echo v2 > live; }`
+        step deploy { run `"${service}_deploy"` rollback `rm live` }
+        step go { confirm "Go?" }""",
+    )
+    desk.run(status=75)
+    edit(desk, "v2", "v3")
+    desk.reprise("resume", "--rewind", "--yes", status=75)
+    assert words(desk, "live") == ["v3"]

@@ -31,7 +31,8 @@ struct ShellCorrectionTests {
   }
 
   @Test(arguments: [
-    "export PGDATABASE=OLD", "PATH=/OLD:$PATH", "cd /OLD", "set -a\nDB=OLD", "db=OLD\nexport db",
+    "export PGDATABASE=OLD", "PATH=/OLD:$PATH", "cd /OLD", "set -a\nDB=OLD", "set -eua\nDB=OLD",
+    "set -o allexport\nDB=OLD", "db=OLD\nexport db",
     "a=1; export B=OLD",
     "f() { true; }; export B=OLD",
     "f() { true; }; export B=OLD\ng() {\n  true\n}", "do-it() { echo OLD; }",

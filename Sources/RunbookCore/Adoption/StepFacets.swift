@@ -186,7 +186,7 @@ struct StepFacets {
         facets.append(Facet("$\(name)_by_host", groups.joined(separator: ", ")))
       }
     }
-    if contents.hasShellCode, let text = shells.definitions(of: step.environment, in: plan).text(reachedBy: words) {
+    if contents.hasShellCode, let text = shells.definitions(of: step.environment, in: plan).text(reachedBy: words, of: step.codes) {
       facets.append(Facet("shell", text))
     }
     return facets + files(in: table, mentionedBy: words)

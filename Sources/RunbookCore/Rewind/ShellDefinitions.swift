@@ -14,17 +14,6 @@ struct ShellDefinitions {
       (self.names, text) = (names, lines.joined(separator: "\n"))
       words = SecretFlow.words(of: text)
     }
-
-    /// Whether it runs a command whose name it computes, as in `"${1}_deploy"`.
-    var mayCallAnything: Bool {
-      text.utf8.split { ";(|&\n".utf8.contains($0) }.contains { command in
-        let words = Substring(command).split(separator: " ")
-        let name = words.first {
-          ![")", "{", "){", "!", "if", "then", "else", "do", "while"].contains($0)
-        }
-        return name == "eval" || name?.prefix { $0 != "=" }.contains("$") == true
-      }
-    }
   }
 
   /// Stands for the rest among `words(editedIn:)`.
@@ -34,6 +23,7 @@ struct ShellDefinitions {
   private var positions: [String: [Int]] = [:]
   /// The positions of the functions that may call any other.
   private var dispatchers: Set<Int> = []
+  private var hasFunctions: Bool = false
 
   /// Assigning these changes the environment, since every shell inherits or reads them.
   private static let inherited: Set<String> = ["PATH", "HOME", "IFS", "TZ", "LANG", "LC_ALL"]
@@ -48,20 +38,23 @@ struct ShellDefinitions {
           positions[name, default: []].append(pieces.count)
         }
         let piece = Piece(names, lines.prefix(count))
-        if Self.function(in: line) != nil, piece.mayCallAnything {
-          dispatchers.insert(pieces.count)
+        if Self.function(in: line) != nil {
+          hasFunctions = true
+          if Self.mayCallAnything(piece.text) { dispatchers.insert(pieces.count) }
         }
         pieces.append(piece)
       }
       lines = lines.dropFirst(count)
     }
-    if pieces.contains(where: { $0.names.isEmpty && $0.text.hasPrefix("set -a") }) {
+    if pieces.contains(where: { $0.names.isEmpty && Self.exportsAll($0.text) }) {
       positions[Self.rest] = Array(pieces.indices)
     }
   }
 
   /// All that bears on code with these words; nil if nothing does.
-  func text(reachedBy words: Set<String>) -> String? {
+  ///
+  /// - Parameter codes: the code itself, which may compute the name of a function.
+  func text(reachedBy words: Set<String>, of codes: [Code] = []) -> String? {
     var (seen, waiting, found) = (words, [Self.rest] + words, Set<Int>())
     while let word = waiting.popLast() {
       // As in `"stop_$service"`.
@@ -70,7 +63,11 @@ struct ShellDefinitions {
         waiting += pieces[position].words.filter { seen.insert($0).inserted }
       }
     }
-    if !found.isDisjoint(with: dispatchers) { found = Set(pieces.indices) }
+    if !found.isDisjoint(with: dispatchers)
+      || hasFunctions && codes.contains(where: { $0.isShell && Self.mayCallAnything($0.text) })
+    {
+      found = Set(pieces.indices)
+    }
     return found.isEmpty ? nil : found.sorted().map { pieces[$0].text }.joined(separator: "\n")
   }
 
@@ -80,6 +77,23 @@ struct ShellDefinitions {
     let replaced = pieces.filter { !kept.contains($0.text) }.flatMap(\.names)
     return replaced.flatMap { [$0, "$" + $0] }
       + (text(reachedBy: []) == other.text(reachedBy: []) ? [] : [Self.rest])
+  }
+
+  /// Whether it runs a command whose name it computes, as in `"${1}_deploy"`.
+  private static func mayCallAnything(_ code: String) -> Bool {
+    code.utf8.split { ";(|&\n".utf8.contains($0) }.contains { command in
+      let name = Substring(command).split(separator: " ").first {
+        ![")", "{", "){", "!", "if", "then", "else", "do", "while"].contains($0)
+      }
+      return name == "eval" || name?.prefix { $0 != "=" }.contains("$") == true
+    }
+  }
+
+  private static func exportsAll(_ line: String) -> Bool {
+    line.hasPrefix("set ")
+      && line.split(separator: " ").contains {
+        $0 == "allexport" || $0.first == "-" && $0.contains("a")
+      }
   }
 
   /// What the first line begins to define, and how many lines that takes.
