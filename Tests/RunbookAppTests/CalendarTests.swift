@@ -38,6 +38,16 @@ struct CalendarTests {
       "0 0 * * sat-sun", "UTC",
       "2021-01-01T00:00 2021-01-02T00:00 2021-01-03T00:00 2021-01-09T00:00"
     ),
+    ("5/20 3 ? * *", "UTC", "2021-01-01T03:05 2021-01-01T03:25 2021-01-01T03:45 2021-01-02T03:05"),
+    ("0 0 ? * sat#2", "UTC", "2021-04-11T00:00 2021-05-08T00:00 2021-06-12T00:00 2021-07-10T00:00"),
+    ("0 0 * feb 1#5", "UTC", "2001-01-01T00:00 2016-02-29T00:00"),
+    ("0 0 * * friL", "UTC", "2021-04-01T00:00 2021-04-30T00:00 2021-05-28T00:00"),
+    ("0 0 L * ?", "UTC", "2020-01-01T00:00 2020-01-31T00:00 2020-02-29T00:00 2020-03-31T00:00"),
+    (
+      "0 0 L-29,15 * *", "UTC",
+      "2021-01-01T00:00 2021-01-02T00:00 2021-01-15T00:00 2021-02-15T00:00"
+    ),
+    ("0 0 * * mon/2", "UTC", "2021-01-06T00:00 2021-01-08T00:00 2021-01-11T00:00"),
     ("@monthly", "Asia/Kathmandu", "2021-01-01T00:00 2021-01-31T18:15"),
   ])
   func dueTimes(text: String, name: String, times: String) throws {
@@ -46,6 +56,24 @@ struct CalendarTests {
     #expect(
       all.dropLast().map { cron.next(after: $0, in: zone).rfc3339 }
         == all.dropFirst().map(\.rfc3339))
+  }
+
+  @Test(arguments: [
+    ("0 0 3 ? * 7#2 *", "0 3 * * sat#2"), ("0 0/15 * ? * 2-6", "0/15 * * * mon-fri"),
+    ("30 15 10 ? JUL 6L", "15 10 * jul friL"), ("0 0 0 L * ?", "0 0 L * *"),
+    ("0 0 0 ? * L", "0 0 * * sat"), ("0 0 0 ? * 1,2/2", "0 0 * * sun,mon/2"),
+    ("0 0 0 15W * ?", nil), ("0/5 0 0 * * ?", nil), ("0 0 0 * * ? 2030", nil), ("0 0 0 ? * 0", nil),
+  ])
+  func aQuartzExpressionIsTranslated(text: String, five: String?) throws {
+    #expect(try #require(QuartzExpression(text)).translation == five)
+    #expect(Cron(text) == nil)
+  }
+
+  @Test(arguments: [
+    "0 0 L-30 feb *", "0 0 */31 * sat#2", "0 0 * * sat#6", "0 0 * * L", "? 0 * * *",
+  ])
+  func aTimeThatNeverComesIsRefused(text: String) {
+    #expect(Cron(text) == nil)
   }
 
   /// After 2037 the files have only a rule. Both sides read the same file, so the rule may change.

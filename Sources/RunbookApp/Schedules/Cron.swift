@@ -1,14 +1,14 @@
 import RunbookCore
 import RunbookSystem
 
-/// The five fields of crontab(5), with the rules of Debian's cron(8) for a change of the clocks.
+/// The five fields of crontab(5), with Quartz's `?`, `L`, `#` and `0/15`, and the rules of Debian's cron(8) for a change of the clocks.
 package struct Cron: Sendable {
   package let text: String
   private let minutes: Set<Int>
   private let hours: Set<Int>
-  private let days: Set<Int>
+  private let days: [CronDay]
   private let months: Set<Int>
-  private let weekdays: Set<Int>
+  private let weekdays: [CronDay]
   /// Both the day of the month and that of the week are restricted, so either will do.
   private let isEitherDay: Bool
   /// It names times of day, which come once a day even if the clocks skip or repeat them.
@@ -27,23 +27,27 @@ package struct Cron: Sendable {
   /// Nil also for a date that never comes.
   init?(_ text: String) {
     let fields = (Self.nicknames[text] ?? text).lowercased().split(whereSeparator: \.isWhitespace)
-    guard fields.count == 5, let minutes = Self.values(fields[0], in: 0...59),
-      let hours = Self.values(fields[1], in: 0...23),
-      let days = Self.values(fields[2], in: 1...31),
-      let months = Self.values(fields[3], in: 1...12, names: Self.monthNames),
-      let weekdays = Self.values(fields[4], in: 0...7, names: WallTime.weekdays)
+    guard fields.count == 5, let minutes = CronField.values(fields[0], in: 0...59),
+      let hours = CronField.values(fields[1], in: 0...23),
+      let days = Self.days(fields[2], CronDay.ofMonth),
+      let months = CronField.values(fields[3], in: 1...12, names: Self.monthNames),
+      let weekdays = Self.days(fields[4], CronDay.ofWeek)
     else { return nil }
     self.text = fields.joined(separator: " ")
-    (self.minutes, self.hours, self.days, self.months) = (minutes, hours, days, months)
-    self.weekdays = Set(weekdays.map { $0 % 7 })
-    isEitherDay = !fields[2].hasPrefix("*") && !fields[4].hasPrefix("*")
-    isFixed = !fields[0].hasPrefix("*") && !fields[1].hasPrefix("*")
-    guard
-      isEitherDay
-        || months.contains(where: {
-          WallTime(year: 2000, month: $0, day: days.min() ?? 1).month == $0
-        })
-    else { return nil }
+    (self.minutes, self.hours, self.months) = (minutes, hours, months)
+    (self.days, self.weekdays) = (days, weekdays)
+    isEitherDay = [fields[2], fields[4]].allSatisfy { !$0.hasPrefix("*") && $0 != "?" }
+    isFixed = fields[0...1].allSatisfy { !$0.hasPrefix("*") && !$0.hasPrefix("0/") }
+    // The calendar repeats after 28 years.
+    guard (0..<28 * 366).contains(where: { isDay(WallTime(seconds: $0 * 86_400)) }) else {
+      return nil
+    }
+  }
+
+  private static func days(_ field: Substring, _ read: (Substring) -> CronDay?) -> [CronDay]? {
+    let items = (field == "?" ? "*" : field).split(separator: ",", omittingEmptySubsequences: false)
+    let days = items.compactMap(read)
+    return days.count == items.count ? days : nil
   }
 
   func next(after start: Timestamp, in zone: Zone) -> Timestamp {
@@ -70,7 +74,8 @@ package struct Cron: Sendable {
   }
 
   private func isDay(_ time: WallTime) -> Bool {
-    let (byDate, byWeek) = (days.contains(time.day), weekdays.contains(time.weekday))
+    let byDate = days.contains { $0.contains(time) }
+    let byWeek = weekdays.contains { $0.contains(time) }
     return months.contains(time.month) && (isEitherDay ? byDate || byWeek : byDate && byWeek)
   }
 
@@ -78,29 +83,5 @@ package struct Cron: Sendable {
   private static func isRepeated(_ time: Timestamp, _ zone: Zone) -> Bool {
     let setBack = zone.offset(at: time + -1440 * minute) - zone.offset(at: time)
     return setBack > 0 && zone.wallTime(at: time + -setBack) == zone.wallTime(at: time)
-  }
-
-  private static func values(_ field: Substring, in range: ClosedRange<Int>, names: [String] = [])
-    -> Set<Int>?
-  {
-    func number(_ text: Substring?, or usual: Int) -> Int? {
-      guard let text else { return usual }
-      return Int(text) ?? names.firstIndex(of: String(text)).map { $0 + range.lowerBound }
-    }
-    var values: Set<Int> = []
-    for item in field.split(separator: ",", omittingEmptySubsequences: false) {
-      guard let match = item.wholeMatch(of: /(\w+)|(?:\*|(\w+)-(\w+))(?:\/([0-9]+))?/),
-        let first = number(match.1 ?? match.2, or: range.lowerBound),
-        var last = number(match.1 ?? match.3, or: range.upperBound),
-        let step = Int(match.4 ?? "1")
-      else { return nil }
-      if match.3 == "sun", first > 0 { last = 7 }
-      // cron takes `*/90` for minutes, and then runs every 60.
-      guard range.contains(first), range.contains(last), first <= last,
-        (1...range.count).contains(step)
-      else { return nil }
-      values.formUnion(stride(from: first, through: last, by: step))
-    }
-    return values
   }
 }

@@ -9,7 +9,7 @@ package struct Schedule: Sendable {
   package let cron: Cron
   package let zone: Zone
   let inputs: [String: String]
-  private let limit: String?
+  let limit: String?
   package let overrides: [Safeguard]
   /// How many milliseconds late a run may start.
   let grace: Int
@@ -48,6 +48,17 @@ package struct Schedule: Sendable {
       return isName && environment?.offers(name) != false
         ? RunIdentity(name, in: environment?.name) : nil
     }
+    if let quartz = times.value.flatMap(QuartzExpression.init) {
+      throw times.mistake(
+        "this is a Quartz expression, which has seconds and counts Sunday as 1",
+        help: quartz.translation.map { "write `cron = \($0)`" }
+          ?? "use five fields, without seconds, years or `W`, and name the weekdays")
+    }
+    if times.value?.contains(/\?\s+\S+\s+[0-9]\S*$/) == true {
+      throw times.mistake(
+        "`?` comes from Quartz, which counts Sunday as 1, while cron counts Monday",
+        help: "name the weekdays, as in mon-fri or sat#2")
+    }
     cron = try times.read(
       "minute, hour, day, month and weekday of a time that exists, such as 30 3 * * mon-fri",
       Cron.init)
@@ -66,8 +77,10 @@ package struct Schedule: Sendable {
     mayOverlap = try section.flag("overlap")
   }
 
+  static let personPrefix: String = "schedule "
+
   /// The name under which it starts runs.
-  package var person: String { "schedule " + name }
+  package var person: String { Self.personPrefix + name }
 
   /// With other times, or another starter, it is another schedule: nothing was due before the change.
   var cursorName: String {
