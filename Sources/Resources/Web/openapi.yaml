@@ -254,6 +254,10 @@ paths:
           in: query
           description: By default `error` if the task has failed or printed nothing else.
           schema: {type: string, enum: [output, error]}
+        - name: attempt
+          in: query
+          description: Every attempt and rollback in turn, by default with both streams.
+          schema: {type: string, enum: [all]}
       responses:
         "200":
           description: The bytes

@@ -32,12 +32,35 @@ import RunbookReport
   }
 
   func download(_ visit: Visit) async throws -> Response {
-    let output = try await select(visit.query, in: runs.facts(of: visit.parameter("run")).state)
+    let state = try await runs.facts(of: visit.parameter("run")).state
+    if visit.query["attempt"] == "all" { return try downloadAll(visit.query, in: state) }
+    let output = try select(visit.query, in: state)
     let (place, attempt) = (output.place, output.attempt)
-    let name = "\(place.run)-\(place.task)-\(attempt.attempt.number).\(place.stream.rawValue)"
-    let safeName = name.replacing(/[^A-Za-z0-9.\-]/.matchingSemantics(.unicodeScalar), with: "_")
     let length = attempt.isInFlight ? nil : attempt[place.stream].kept
-    return Response(status: .ok, body: ResponseBody(contentLength: length, output.send))
+    return Self.file(
+      "\(place.run)-\(place.task)-\(attempt.attempt.number).\(place.stream.rawValue)", [output],
+      length: length)
+  }
+
+  /// Every attempt and rollback in turn. Unless the query names a stream, each has its output and then its errors.
+  private func downloadAll(_ query: [String: String], in state: RunState) throws -> Response {
+    let task = try select(query.filter { $0.key != "attempt" }, in: state).place.task
+    let streams = query["stream"].map { [$0] } ?? OutputStream.allCases.map(\.rawValue)
+    let all = try (state.tasks[task]?.attempts ?? []).flatMap { key in
+      try streams.map {
+        try select(query.merging(["attempt": key, "stream": $0]) { $1 }, in: state)
+      }
+    }
+    return Self.file("\(state.runID)-\(task).log", all, length: nil)
+  }
+
+  private static func file(_ name: String, _ outputs: [PrintedOutput], length: Int?) -> Response {
+    let safeName = name.replacing(/[^A-Za-z0-9.\-]/.matchingSemantics(.unicodeScalar), with: "_")
+    let body = ResponseBody(contentLength: length) { writer in
+      for output in outputs { try await output.send(to: &writer) }
+      try await writer.finish(nil)
+    }
+    return Response(status: .ok, body: body)
       .with(.contentType, "application/octet-stream")
       .with(.contentDisposition, "attachment; filename=\"\(safeName)\"")
   }

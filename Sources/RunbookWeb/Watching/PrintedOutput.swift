@@ -97,7 +97,7 @@ struct PrintedOutput {
     while true {
       let pieces = try await store.output(
         of: place.run, key: place.key, place.stream, from: position, limit: 256 << 10)
-      guard let last = pieces.last else { return try await writer.finish(nil) }
+      guard let last = pieces.last else { return }
       for case .bytes(let bytes, _) in pieces where !bytes.isEmpty {
         try await writer.write(ByteBuffer(bytes: bytes))
       }
