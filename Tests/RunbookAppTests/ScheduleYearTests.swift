@@ -75,7 +75,8 @@ final class ScheduleYearTests {
           "a", in: "/nowhere", environment: nil, inputs: [:], by: schedule.person
         ).write($0, key: $1, to: store)
         try self.mayDie()
-      })
+      },
+      close: { Issue.record("run \($0.id) was left open") })
     do {
       return try await times.settle(at: now) > now
     } catch {

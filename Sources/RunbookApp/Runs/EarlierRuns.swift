@@ -9,6 +9,7 @@ import RunbookReport
   package var last: RunSummary?
   /// On how many machines actions of the latest run may still be running, according to its journal.
   package var busyMachineCount: Int = 0
+  package var halfDone: HalfDone?
   /// Milliseconds that each step took in the latest successful run, or else in the latest run.
   package var lengths: [StepPath: Int] = [:]
 
@@ -29,6 +30,7 @@ import RunbookReport
       {
         result.last = nil
       }
+      if last.owner == nil { result.halfDone = HalfDone(state) }
       result.busyMachineCount = Set(state.inFlight.map { state.attempts[$0]?.task.host }).count
     }
     let model = own.first { $0.state == .ended(.succeeded) } ?? own.first

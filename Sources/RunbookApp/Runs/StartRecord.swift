@@ -68,6 +68,7 @@ package struct StartRecord {
     source.description.startKey = key?.description
     let reason = String(CredentialMask()(record.reason).unicodeScalars.prefix(Self.longestReason))
     source.description.notStarted = NotStarted(record.kind, reason: reason, through: record.through)
+    if try await isRepeated(source.description, in: store) { source.plan.receivers = nil }
     let run = source.description
     let events: [Event] = [
       .runStarted(run),
@@ -77,5 +78,17 @@ package struct StartRecord {
     let (journal, now) = (try await store.createRun(source), SystemClock.wall)
     try await journal.appendAndRelease(events.map { Fact(time: now, event: $0) })
     return run.id
+  }
+
+  /// Whether its schedule was last refused for the same reason, on the same day in UTC. So a refusal that lasts is
+  /// announced once, and then daily.
+  @MainActor private func isRepeated(_ run: RunDescription, in store: any RunStore)
+    async throws(JournalError) -> Bool
+  {
+    guard run.operator.hasPrefix(Schedule.personPrefix), run.notStarted?.kind == .refused,
+      let last = try await store.runs(limit: 1000).first(where: { $0.operator == run.operator })
+    else { return false }
+    let days = [last.started, SystemClock.wall].map { $0.milliseconds / 86_400_000 }
+    return last.notStarted == run.notStarted && days[0] == days[1]
   }
 }

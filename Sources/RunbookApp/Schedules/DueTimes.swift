@@ -12,6 +12,8 @@ import RunbookReport
   /// Returns once the key has a run or a record.
   let start: (StartKey) async throws -> Void
   let record: (NotStarted, StartKey) async throws -> Void
+  /// Returns once the run has an owner that closes it.
+  let close: (RunSummary) async throws -> Void
 
   /// The most due times that one record stands for.
   private static let mostMissed: Int = 10_000
@@ -46,12 +48,13 @@ import RunbookReport
         } else {
           try await book.advance(to: due)
         }
-      } else if let open = try await openRun() {
-        try await record(
-          NotStarted(.refused, reason: "the previous run, \(open.id), is still open: \(open.word)"),
-          key)
       } else {
-        try await start(key)
+        switch try await PreviousRun(of: schedule, due: due, in: store) {
+        case .harmless: try await start(key)
+        case .idle(let run): try await close(run)
+        case .beingClosed: return now + 1000
+        case .holds(let reason): try await record(NotStarted(.refused, reason: reason), key)
+        }
       }
     }
   }
@@ -82,14 +85,5 @@ import RunbookReport
       reason:
         "it was due \(when), and \(schedule.isExternal ? "nothing" : "no server") started it in time",
       through: last)
-  }
-
-  private func openRun() async throws -> RunSummary? {
-    if schedule.mayOverlap { return nil }
-    for run in try await store.openRuns() where schedule.includes(run) {
-      if case .stopped(.copied) = run.state { continue }
-      return try await store.detailed(run)
-    }
-    return nil
   }
 }

@@ -92,7 +92,8 @@ import RunbookSystem
           environment: schedule.identity.environment, inputs: schedule.inputs,
           by: schedule.person)
         try await start.write($0, key: $1, to: store)
-      })
+      },
+      close: { try await self.launcher.takeOver($0, ["close"], as: schedule.person) })
     do {
       let next = try await times.settle(at: now)
       problems[schedule.name] = nil
