@@ -264,39 +264,74 @@ class Docker(AnyEngine, Inventoried):
         self.place.reprise("rollback", "r", "--yes")
         self.assertEqual(self.sh("cat /srv/conf"), "old\n")
 
-    def test_root_keeps_no_backup_where_another_user_could_swap_it(self):
+    def test_a_write_that_changed_nothing_is_compared_again(self):
+        for path, status in (("/etc/passwd", 0), ("/data/f", 73)):
+            content = f"content `cat {path} 2>/dev/null || echo old`"
+            self.replace_after(f'step a on boxes {{ write "{path}" {{ {content} }} }}', status)
+            if status == 0:
+                self.place.reprise("rollback", "r", "--yes")
+                self.assertEqual(self.log(), "")
+
+    def foreign_volume(self):
         self.start()
         self.recreate()
-        self.sh("umask 022; echo old >/srv/conf; chown nobody /srv")
+        self.sh("umask 022; echo old >/srv/conf; chown -R nobody /srv")
+
+    def test_roots_backup_on_another_users_volume_outlives_the_container(self):
+        self.foreign_volume()
+        self.place.write(
+            "r",
+            """step a on boxes { write "/srv/conf" { content "new" } }
+            step b on boxes { write "/srv/conf" { line "more" } }
+            step c on boxes { write "/srv/added" { content "new" } }
+            step q { confirm "Go?" }
+            step z on boxes { check `grep -q more /srv/conf` }""",
+        )
+        for is_replaced in (False, True):
+            self.place.reprise("run", "r", status=75)
+            # Programs such as pg_basebackup must be able to read all that they could before.
+            self.assertEqual(self.sh("find /srv -mindepth 1 ! -perm -004"), "")
+            if is_replaced:
+                self.recreate()
+            self.place.reprise("resume", "r", "--yes")
+            self.place.reprise("rollback", "r", "--yes")
+            self.assertEqual(
+                self.sh("cd /srv; ls -A; cat conf; stat -c %U conf"), "conf\nold\nnobody\n"
+            )
+
+    def test_that_backup_is_removed_by_gc_and_is_never_a_link(self):
+        self.foreign_volume()
         self.place.write("r", 'step a on boxes { write "/srv/conf" { content "new" } }')
         self.place.reprise("run", "r")
+        self.place.reprise("gc", "--older-than=0")
         self.assertEqual(self.sh("ls -A /srv"), "conf\n")
-        self.place.reprise("rollback", "r", "--yes")
-        self.assertEqual(self.sh("cat /srv/conf"), "old\n")
+        self.sh("echo old >/srv/conf")
+        self.place.reprise("run", "r")
+        self.recreate()
+        self.sh("cd /srv; ln -sf /etc/passwd .reprise-*.old")
+        self.place.reprise("rollback", "r", "--yes", status=1)
+        self.assertEqual(self.sh("cat /srv/conf").strip(), "new")
 
-    def test_plan_and_run_warn_of_a_backup_that_its_file_outlives(self):
+    def test_an_uploaded_directory_warns_that_its_old_files_are_all_that_would_remain(self):
         def warns(*words):
             return "once the container is replaced" in self.place.reprise(*words, warnings=True)
 
-        self.start()
-        self.recreate()
-        self.sh("umask 022; echo old >/srv/conf")
+        self.foreign_volume()
         (self.place.runbooks / "tree").mkdir()
         (self.place.runbooks / "tree/conf").write_text("new\n")
         for owner, action, is_apart in (
-            ("nobody", 'write "/srv/conf" { content "new" }', True),
             ("nobody", 'upload "tree/" to "/srv/"', True),
-            ("nobody", 'write "/etc/conf" { content "new" }', False),
-            ("root", 'write "/srv/conf" { content "new" }', False),
+            ("nobody", 'write "/srv/conf" { content "new" }', False),
+            ("root", 'upload "tree/" to "/srv/"', False),
         ):
             self.sh(f"chown {owner} /srv")
             self.place.write("r", f"step a on boxes {{ {action} }}")
-            said = [
-                warns("plan", "r", "--json"),
-                warns("run", "r"),
-                warns("rollback", "r", "--yes"),
-            ]
+            said = [warns("plan", "r", "--json"), warns("run", "r")]
+            if is_apart:
+                self.assertEqual(self.sh("cat /srv/.reprise-*.conf.old"), "old\n")
+            said.append(warns("rollback", "r", "--yes"))
             self.assertEqual(said, [is_apart, is_apart, False], action)
+            self.assertEqual(self.sh("ls -A /srv"), "conf\n")
 
     def test_zombies_do_not_grow_with_the_steps(self):
         self.start()

@@ -79,7 +79,7 @@ struct RollbackBuilder {
     past.probes(.check, step.rollbackChecks, id, step) { all || pass.isJudged(by: $0, table) }
   }
 
-  /// Whether the host must still have the change's backup: the action succeeded, and no earlier rollback was
+  /// Whether the host must still have the change's backup: the action made a change, and no earlier rollback was
   /// interrupted or failed only its check (either may have finished and removed the backup).
   private var hasLeftSomething: Bool {
     let state = present.state
@@ -94,7 +94,7 @@ struct RollbackBuilder {
     let withoutFile =
       state.tasks[id].map { PendingApply(step, $0, in: state).attemptsWithoutFile } ?? []
     let succeeded = earlier.filter { !withoutFile.contains($0.id) }.last {
-      $0.end?.status == 0 && !(mayOnlyApply && $0.end?.isUnchanged == true)
+      $0.end?.status == 0 && $0.end?.isUnchanged != true
     }
     return succeeded?.attempt.purpose == .forward
       && !earlier.contains {

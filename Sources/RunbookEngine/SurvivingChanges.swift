@@ -2,7 +2,8 @@ import RunbookCore
 
 /// Asks a replaced container which of a run's changes it still has.
 ///
-/// Files must be on a volume, with their backups. What a command has changed, only its `lasting` checks can tell.
+/// Files must be on a volume, with their backups, unless they needed no change and still need none. What a command has
+/// changed, only its `lasting` checks can tell.
 struct SurvivingChanges: Sendable {
   private let host: Target
   private let state: RunState
@@ -44,11 +45,32 @@ struct SurvivingChanges: Sendable {
   private func survives(_ id: TaskID, key: String, _ inquiry: HostInquiry)
     async throws(TransportError) -> Bool
   {
+    if state.tasks[id].map(state.isUnchanged) == true {
+      if state.index.step(id.step)?.isApply == true { return true }
+      if let comparison = comparison(of: id, key: key + ".same"),
+        try await inquiry.ask(comparison).end.verdict == .complete
+      {
+        return true
+      }
+    }
     let proofs = proofs(of: id, key: key)
     for proof in proofs {
       guard let proof, try await inquiry.ask(proof).end.verdict == .complete else { return false }
     }
     return !proofs.isEmpty
+  }
+
+  /// Succeeds if the action would find its file as it should be.
+  private func comparison(of id: TaskID, key: String) -> Exchange? {
+    let builder = ExchangeBuilder(state, SecretVault([], reader: nil))
+    guard let step = state.index.step(id.step), step.hasFile, !step.hasDirectory,
+      var exchange = builder.questions(for: id, key: key, localText: nil),
+      case .probe(let probe)? = exchange.items.last, probe.script.missing == nil
+    else { return nil }
+    exchange.items = [
+      .probe(Exchange.Probe(stage: .require, index: 0, script: probe.script, limit: probe.limit))
+    ]
+    return exchange
   }
 
   /// Nil stands for one that can't be given.

@@ -3,6 +3,7 @@
 #
 # In:  the inputs of those scripts, including `content`, and
 #      reprise_context  number of context lines around each change
+#      reprise_is_entry not empty for a file of an uploaded directory
 #
 # Prints two lines of `MODE USER:GROUP`, current (empty if there is no file) and resulting, then the output of
 # `diff -u`. Exits with 0 if there is nothing to do, 1 if the file would change or its `apply` is pending.
@@ -106,7 +107,7 @@ reprise_foresee() {
     exit 77
   fi
   if [ -e "$_file" ]; then reprise_foresee_obstacles; fi
-  if [ -n "${reprise_in_container-}" ]; then reprise_foresee_backup; fi
+  if [ -n "${reprise_in_container-}" ] && [ -n "${reprise_is_entry-}" ]; then reprise_foresee_backup; fi
   exit 1
 }
 

@@ -503,15 +503,26 @@ reprise_volume_store() (
   fi
 )
 
-# Warns, after the prefix $2, if reprise_path is on a volume and its backup directory $1 is not. VolumeBackups.swift
-# looks for these words.
+# Whether reprise_path is on a volume and its backup directory $1 is not, so that the file would outlive its backup.
 #
-# Root has no place on another user's volume. A directory that the owner can't read breaks pg_basebackup. One that the
+# Root has no such directory on another user's volume. One that the owner can't read breaks pg_basebackup. One that the
 # owner can write, as after an entrypoint's `chown -R`, would tell root what to restore and where.
+reprise_is_kept_apart() {
+  [ -n "${reprise_in_container-}" ] && (reprise_find_volume "$reprise_path") && ! (reprise_find_volume "$1")
+}
+
+# For an uploaded directory, after the prefix $2. VolumeBackups.swift looks for these words.
 reprise_warn_of_backup() {
-  if [ -n "${reprise_in_container-}" ] && (reprise_find_volume "$reprise_path") && ! (reprise_find_volume "$1"); then
+  if reprise_is_kept_apart "$1"; then
     printf '%s\n' "${2-}Backup not on the volume: no rollback once the container is replaced."
   fi
+}
+
+# Removes the copy of the backup $1 that lies beside its file (history.sh).
+reprise_drop_spare() {
+  [ -f "$1/spare" ] || return 0
+  rm -f -- "$(cat -- "$1/spare")" 2> /dev/null || :
+  rm -f -- "$1/spare"
 }
 
 # Sets _store to this user's backup directory. Creates it if $1 is not empty.
@@ -780,6 +791,7 @@ reprise_is_undone() (
 
 # Removes the backup of an undone step. Keeps any file that the rollback replaced: that is someone's work.
 reprise_forget() {
+  reprise_drop_spare "$_kept"
   set --
   for _note in path begun was had before flags inode left edits rights states undoing void nothing leave purged; do
     set -- "$@" "${_kept:?}/$_note"

@@ -14,6 +14,7 @@
 #      had              there was a file: where was/NAME is missing, somebody has removed it
 #      left             a line for each state in which the change has left the file
 #      edits, rights    for line edits: reprise_edits, and the step's mode and owner, to repeat them on another version
+#      spare            the path of a copy of was/NAME beside the file, if only the file is on a volume
 #      inode            of the file's directory, if another user could swap that
 #      replaced…/NAME   a version that no step wrote, and that a rollback has replaced
 #      undoing          a rollback has begun to rewrite the records that follow
@@ -135,6 +136,31 @@ reprise_complete_record() {
   printf '%s\n' "$_path" > "$_kept/path"
 }
 
+# Sets _spare_name to the name of the task's copy of the old file. `.absent` is added if there was no file.
+reprise_name_spare() {
+  _spare_name=.reprise-$reprise_run${reprise_tag-}-$reprise_key
+  if [ "${#_name}" -le 40 ]; then _spare_name=$_spare_name.$_name; fi
+  _spare_name=$_spare_name.old
+}
+
+# From the private directory: puts a copy of the task's first backup beside a file that would outlive its record. Whoever
+# could swap that copy could swap the file itself.
+reprise_keep_spare() {
+  if [ "$_records" -gt 0 ] || ! reprise_is_kept_apart "$_kept"; then return 0; fi
+  reprise_name_spare
+  if [ -n "$_before" ]; then
+    cp -a -- "$_kept/was/$_name" "./$_spare_name"
+  else
+    _spare_name=$_spare_name.absent
+    (umask 022 && : > "./$_spare_name")
+  fi
+  printf '%s\n' "${_directory%/}/$_spare_name" > "$_kept/spare"
+  reprise_sync "./$_spare_name" "$_kept/spare"
+  # An earlier container's copy is the older version.
+  if reprise_any_exists "../$_spare_name"; then return 0; fi
+  mv -f -- "./$_spare_name" ..
+}
+
 reprise_abandon_record() {
   reprise_forget
   reprise_refuse "$@"
@@ -195,8 +221,11 @@ reprise_lock_store() {
   fi
 }
 
-# In a replaced container: whether reprise_path is on a volume that has the task's records.
+# In a replaced container: whether reprise_path is on a volume that has the task's records, or its copy of the old file.
 reprise_survives() {
+  reprise_walk "$reprise_path"
+  reprise_name_spare
+  if reprise_any_exists "$_directory/$_spare_name" "$_directory/$_spare_name.absent"; then return 0; fi
   _store=$(reprise_volume_store)
   reprise_is_own "$_store" || return 1
   for _kept in "$_store/$reprise_run${reprise_tag-}"/*; do

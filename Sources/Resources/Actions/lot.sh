@@ -295,7 +295,7 @@ reprise_install_lot() {
   if [ -n "$_old$_displaced" ]; then
     (cd .. && reprise_with "$_old$_displaced" reprise_require_space "files of $_directory") || exit
     reprise_make_private "$_was"
-    if [ -n "$_old" ] && ! reprise_keep_plain; then
+    if [ -n "$_old" ] && { reprise_is_kept_apart "$_kept" || ! reprise_keep_plain; }; then
       _odd=$_odd$_old _old=''
       rm -rf -- "$_kept/was"
     fi

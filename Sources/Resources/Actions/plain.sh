@@ -17,6 +17,7 @@ reprise_is_plain() {
   # Code of the runbook would see the draft, and could take long enough to outdate what is found here.
   [ -n "${reprise_content+text}${reprise_edits-}" ] && [ -z "${reprise_validate-}$reprise_closed" ] || return 1
   [ ! -d /sys/fs/selinux ] || return 1
+  if [ -n "${reprise_in_container-}" ] && (reprise_find_volume "$reprise_path"); then return 1; fi
   case $reprise_owner in :* | *: | *.*) return 1 ;; esac
   case $reprise_path in *"$_newline"* | */) return 1 ;; /[!/]*/*) ;; *) return 1 ;; esac
   _path=$reprise_path _file=$reprise_path _name=${reprise_path##*/} _directory=${reprise_path%/*}

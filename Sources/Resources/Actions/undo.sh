@@ -51,6 +51,7 @@ reprise_rebuild() {
 
 # Makes ./$_name, or its absence, the version that the record $1 has replaced.
 reprise_set_before() {
+  reprise_drop_spare "$1"
   reprise_read_state "./$_name"
   if [ -e "./$_name" ]; then
     reprise_make_private "$1/was"
@@ -211,9 +212,12 @@ reprise_undo_unlogged() {
   fi
 }
 
-# The first version kept the old file beside the new one. Moves it into a record.
+# Moves an old file that lies beside the new one into a record: a replaced container's spare copy, or a backup of the
+# first version.
 reprise_adopt_beside() {
-  _beside=$_file.$reprise_mark
+  reprise_name_spare
+  _beside=$_parent/$_spare_name
+  reprise_any_exists "$_beside" "$_beside.absent" || _beside=$_file.$reprise_mark
   reprise_any_exists "$_beside" "$_beside.absent" || return 0
   reprise_find_kept "$reprise_path" make
   rm -rf -- "$_kept/was"

@@ -204,12 +204,12 @@ reprise_write_any() {
   reprise_require_valid
   reprise_count_records
   reprise_record
+  reprise_keep_spare
   reprise_install reprise_finish
 }
 
 # Puts the new file in place with the function $1, which syncs the record first.
 reprise_install() {
-  reprise_warn_of_backup "$_kept"
   reprise_note_owed "$reprise_path" changed
   reprise_with "$_unsynced" "$1" ${_before:+"$_kept/was/$_name" "$_kept/was" "$_kept/flags"} \
     ${reprise_edits:+"$_kept/edits" "$_kept/rights"} "$_kept/before" "$_kept/left" "$_kept/path" "$_kept" "${_kept%/*}.log"

@@ -2,7 +2,7 @@ import RunbookCore
 import RunbookEngine
 import RunbookReport
 
-/// Finds the changes on a volume that will outlive their backups.
+/// Finds the directory uploads to a volume that will outlive the records of their rollback.
 package enum VolumeBackups {
   /// As `reprise_warn_of_backup` prints it.
   private static let notice: String = "Backup not on the volume:"
@@ -28,7 +28,7 @@ package enum VolumeBackups {
     if found.isEmpty { return nil }
     let tasks = Words.list(found.withoutRepeats.map(\.description), most: 4)
     return "\(Printable.text(tasks)) can't be rolled back once the container is replaced: "
-      + "the files are on a volume, but their backups are not. "
-      + "To keep them there, write as the volume's owner"
+      + "only the old files would remain, as .reprise-*.old. "
+      + "To keep the whole backup on the volume, upload as its owner"
   }
 }

@@ -199,6 +199,7 @@ actor TaskProber {
       exchange.items = exchange.items.suffix(1)
       exchange.environment["reprise_path"]? += entry.path
       exchange.environment["reprise_owed"] = nil
+      exchange.environment["reprise_is_entry"] = "yes"
       lines += try await ask(exchange, for: id).answers.last.flatMap(difference.change)?.lines ?? []
     }
     if lines.isEmpty {
