@@ -38,7 +38,8 @@ ROUTES = {
     **{
         ("GET", path): LIST for path in "/ /metrics /api/runs /api/v1/runs /api/v1/runbooks".split()
     },
-    ("GET", "/schedules"): LIST,
+    **{("GET", f"{root}/schedules"): LIST for root in ("", "/api/v1")},
+    **{("POST", f"/api/v1/schedules/nightly/{name}"): write(200) for name in ("pause", "resume")},
     **{("POST", f"/schedules/nightly/{name}"): write(303) for name in ("pause", "resume")},
     ("GET", "/start"): (401, 401, 403, 200, 200, 200),
     ("GET", "/start/work"): FORM,

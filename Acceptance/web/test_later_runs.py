@@ -54,6 +54,25 @@ class LaterRuns(ServedTest):
         self.place.reprise("resume", old, "--yes")
         self.assertIn("later-runs", self.place.reprise("history", old))
 
+    def test_so_does_a_command_of_the_same_runbook(self):
+        old, new = self.overtake(SWITCH)
+        self.assertIn(new, self.place.reprise("resume", old, status=75))
+        self.assertEqual(self.current(), "2")
+        self.place.reprise("resume", old, "--override=later-runs")
+
+    def test_but_not_its_file_actions_on_other_files(self):
+        old, _ = self.overtake(self.writing().replace("current", "v$v"))
+        self.place.reprise("resume", old)
+
+    def test_an_archived_run_still_counts(self):
+        old, new = self.overtake(self.writing())
+        self.place.reprise("run", "work", "--input=v=2", "--only=ready")
+        self.assertIn(new, self.place.reprise("archive", "--older-than=0", "--to=archive"))
+        self.assertRegex(self.place.reprise("resume", old, status=75), rf"(?s){new}.*/archive")
+        self.assertEqual(self.current(), "2")
+        (self.place.directory / "archive").rename(self.place.directory / "moved")
+        self.assertIn("/archive", self.place.reprise("resume", old, warnings=True))
+
     def test_an_older_run_that_has_acted_since_counts(self):
         question = 'lock "release" yielding step go { confirm "Go?" }'
         self.place.write("hotfix", question + SWITCH.replace("$v", "9"))

@@ -110,6 +110,22 @@ class PreviousRun(ConfiguredTest):
         self.assertIn("still open", self.night()["reason"])
         self.assertEqual([run["state"] for run in self.place.runs()], ["stopped", "closed"])
 
+    def test_a_run_that_a_shutdown_interrupted_continues(self):
+        wait = "until test -e ~/go; do sleep 0.1; done"
+        self.write(f'step act on db where name == "a" {{ run `{NOTE}; {wait}` rollback `:` }}')
+        go = self.place.directory / "go"
+        for number, end in enumerate((signal.SIGTERM, signal.SIGKILL), 1):
+            go.unlink(missing_ok=True)
+            run = self.night(is_at_work=True)
+            eventually(lambda number=number: len(self.acted()) == number)
+            os.kill(run["process"], end)
+            eventually(lambda: self.place.runs()[0]["state"] != "running")
+            go.touch()
+            self.serve()
+            self.ada.wait(run, "succeeded")
+            self.kill_server()
+        self.assertEqual((self.acted(), self.not_started()), (["a", "a"], []))
+
     def test_the_api_has_the_output_of_an_action_that_was_rolled_back(self):
         self.place.write(
             "work",

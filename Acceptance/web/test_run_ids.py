@@ -53,7 +53,7 @@ class RunIDs(ConfiguredTest):
         first = self.release("returns", "a")
         self.release("another", "b")
         self.assertIn(first, self.archive())
-        self.sql("DELETE FROM setting WHERE name LIKE 'archived run %'")
+        self.sql("DELETE FROM archived")
         self.assertEqual(self.archive(), [])
         self.assertNotEqual(self.release("returns", "c"), first)
 

@@ -15,16 +15,34 @@ package enum RemoteState {
 
   private static let limit = 300_000
 
-  /// The state directories of the account, by their names.
+  /// A part of a listing, in the order of the names.
+  package struct Page<Item: Sendable>: Sendable {
+    package let items: [Item]
+    /// Where the next page begins; nil after the last.
+    package let next: String?
+  }
+
+  /// The next state directories of the account, by their names.
   package static func directories(
-    _ host: HostInquiry
-  ) async throws(TransportError) -> [Entry] {
-    entries(try await ask(host, "list", ActionScript.left("reprise_list_left"), [:]))
+    after name: String, _ host: HostInquiry
+  ) async throws(TransportError) -> Page<Entry> {
+    let text = try await ask(host, "list", ActionScript.left("reprise_list_left"), ["reprise_after": name])
+    let last = lines(text).last.flatMap { $0.contains("\t") ? nil : String($0) }
+    guard text.isEmpty || last ?? name > name else { throw cutShort }
+    return Page(items: entries(text), next: last)
+  }
+
+  /// - Parameter run: its `nameOnHosts`.
+  package static func hasDirectory(of run: String, _ host: HostInquiry) async throws(TransportError) -> Bool {
+    try await directories(after: String(run.dropLast()), host).items.contains { $0.path == run }
   }
 
   /// The names of the state directories in which something is still running. `remove` leaves those alone.
-  package static func running(_ host: HostInquiry) async throws(TransportError) -> Set<String> {
-    Set(entries(try await ask(host, "running", ActionScript.left("reprise_list_running"), [:])).map(\.path))
+  ///
+  /// - Parameter names: the only ones to look at; empty for all.
+  package static func running(among names: [String] = [], _ host: HostInquiry) async throws(TransportError) -> Set<String> {
+    let values = ["reprise_names": names.joined(separator: "\n")]
+    return Set(entries(try await ask(host, "running", ActionScript.left("reprise_list_running"), values)).map(\.path))
   }
 
   /// - Parameter names: as `directories` gave them.
@@ -50,22 +68,51 @@ package enum RemoteState {
     package var run: String { directory.split(separator: "/").first.map(String.init) ?? "" }
   }
 
+  /// The next backups. The files of one `directory` are on one page, as many as fit.
+  ///
   /// - Parameters:
   ///   - user: nil is the account of the connection.
   ///   - days: the age from which a backup counts as old.
   package static func keptFiles(
-    of user: String?, olderThan days: Int = 0, _ host: HostInquiry
-  ) async throws(TransportError) -> [KeptFile] {
+    of user: String?, olderThan days: Int = 0, after name: String, _ host: HostInquiry
+  ) async throws(TransportError) -> Page<KeptFile> {
     let text = try await ask(
-      host, "kept", ActionScript.left("reprise_list_kept"), ["reprise_days": String(days)], as: user
+      host, "kept", ActionScript.left("reprise_list_kept"), ["reprise_days": String(days), "reprise_after": name], as: user
     )
-    return String(decoding: text, as: UTF8.self).split(separator: "\n").compactMap { line in
+    var (files, complete, next): ([KeptFile], Int?, String?) = ([], nil, nil)
+    for line in lines(text) {
       let fields = line.split(separator: "\t", maxSplits: 4, omittingEmptySubsequences: false)
-      guard fields.count == 5, let size = Int(fields[2]) else { return nil }
-      return KeptFile(
-        directory: String(fields[0]), mark: String(fields[1]), path: String(fields[4]),
-        bytes: size << 10, isOld: !fields[3].isEmpty)
+      if fields.count == 1, line.contains("/"), line > name { (complete, next) = (files.count, String(line)) }
+      guard fields.count == 5, let size = Int(fields[2]), (0..<1 << 50).contains(size) else { continue }
+      files.append(
+        KeptFile(
+          directory: String(fields[0]), mark: String(fields[1]), path: String(fields[4]),
+          bytes: size << 10, isOld: !fields[3].isEmpty))
     }
+    next = next ?? files.last?.directory
+    guard text.isEmpty || next ?? name > name else { throw cutShort }
+    return Page(items: Array(files.prefix(complete ?? files.count)), next: next)
+  }
+
+  /// The backups of one run, by its `nameOnHosts`.
+  package static func keptFiles(of user: String?, run: String, _ host: HostInquiry) async throws(TransportError) -> [KeptFile] {
+    var (files, next): ([KeptFile], String?) = ([], run + "/")
+    while let name = next, name.hasPrefix(run + "/"), !name.hasSuffix("~") {
+      let page = try await keptFiles(of: user, after: name, host)
+      (files, next) = (files + page.items.filter { $0.run == run }, page.next)
+    }
+    return files
+  }
+
+  /// All backups of a user.
+  package static func keptFiles(of user: String?, _ host: HostInquiry) async throws(TransportError) -> [KeptFile] {
+    var (files, next): ([KeptFile], String?) = ([], "")
+    while let name = next {
+      let page = try await keptFiles(of: user, after: name, host)
+      files += page.items
+      next = page.next
+    }
+    return files
   }
 
   /// Deletes the backups permanently.
@@ -98,14 +145,12 @@ package enum RemoteState {
     _ host: HostInquiry, _ key: String, _ script: Exchange.Script, _ values: [String: String],
     as user: String? = nil
   ) async throws(TransportError) -> [UInt8] {
-    // Each user needs a distinct key. Hex encoding makes any user name valid in a key.
-    let name = (user ?? "").utf8.map { String($0, radix: 16) }.joined()
     var values = values
     if host.isContainer { values["reprise_in_container"] = "yes" }
     return try await said(
       host,
       Exchange(
-        key: key + name,
+        key: key + RunID.newTag(),
         items: [.probe(Exchange.Probe(stage: .require, index: 0, script: script, limit: limit))],
         environment: values, user: user))
   }
@@ -122,6 +167,13 @@ package enum RemoteState {
         remedy: "inspect that account's state directories manually")
     }
     return answer.text
+  }
+
+  private static let cutShort: TransportError = .unreachable("its listing was cut short")
+
+  /// Only complete ones.
+  private static func lines(_ text: [UInt8]) -> [Substring] {
+    String(decoding: text.prefix(upTo: text.lastIndex(of: 10) ?? 0), as: UTF8.self).split(separator: "\n")
   }
 
   private static func entries(_ text: [UInt8]) -> [Entry] {

@@ -8,6 +8,15 @@ package protocol ArchiveSource: Sendable {
   /// Opens an archive for this store's runs, and creates it if it is missing.
   func archive(in directory: String) async throws(JournalError) -> any RunArchive
 
+  /// The archive to which the run with this id was moved, if any.
+  func archiveDirectory(of run: String) async throws(JournalError) -> String?
+
+  /// The archives that have received a run with an event at or after this time, newest first.
+  func archiveDirectories(activeSince time: Timestamp) async throws(JournalError) -> [String]
+
+  /// Without the free space in a file.
+  func usedBytes() async throws(JournalError) -> Int
+
   /// Returns the space of deleted runs to the filesystem. That needs room for the remaining data twice.
   func shrink() async throws(JournalError) -> Shrinkage
 }
@@ -34,6 +43,10 @@ package enum ArchiveObstacle: String, Sendable {
   /// `/metrics` and the estimates of the next run read it, and `rollback NAME` may mean it.
   case latestSuccess
   case notifying
+  /// A host still has files that it has set aside.
+  case setAside
+  /// One of its hosts could not be cleaned up.
+  case hostUnreachable
   case damaged
   /// The archive has a different run with its id.
   case conflict

@@ -10,8 +10,17 @@ package protocol RunStore: ArchiveSource {
   /// Runs that have not ended, oldest first.
   func openRuns() async throws(JournalError) -> [RunSummary]
 
-  /// A mark for every run, newest first. Far cheaper than `runs`.
-  func marks() async throws(JournalError) -> [RunMark]
+  /// A mark for every run that matches, newest first. Far cheaper than their summaries.
+  func marks(_ query: RunQuery) async throws(JournalError) -> [RunMark]
+
+  /// All runs, counted by kind.
+  func census() async throws(JournalError) -> [RunKind: RunCount]
+
+  /// Files the runs that have ended, so that queries need not read them. Starting a run does this too.
+  func shelve() async
+
+  /// The ids that begin with this valid one, newest first.
+  func ids(beginningWith prefix: String, limit: Int) async throws(JournalError) -> [String]
 
   /// These runs as they are now; nil for one that has been archived.
   func summaries(of marks: [RunMark]) async throws(JournalError) -> [RunSummary?]
@@ -103,36 +112,31 @@ extension RunStore {
   /// Resolves a RUN argument: an id, a unique id prefix, or a runbook's name for its latest run. Nil means
   /// the most recently active run.
   ///
-  /// - Parameter isMeant: given a runbook's name, prefer its latest run that passes this test.
+  /// - Parameter isMeant: given a runbook's name, prefer its latest unfinished run that passes this test.
   /// - Throws: `ambiguousRun` with the ids where several fit; `noSuchRun` with names that are close (nil
   ///   where none was given).
   package func find(
-    _ name: String?, where isMeant: @Sendable (RunSummary) -> Bool = { _ in true }
+    _ name: String?, where isMeant: (@Sendable (RunSummary) -> Bool)? = nil
   ) async throws(JournalError) -> RunSummary {
-    let all = try await runs(limit: .max)
-    let started = all.filter { $0.notStarted == nil }
     guard let name else {
-      // On a tie, the newer run wins.
-      guard let last = started.max(by: { $0.lastEvent < $1.lastEvent }) else {
-        throw .noSuchRun(nil, suggestions: [])
-      }
+      guard let last = try await lastActive() else { throw .noSuchRun(nil, suggestions: []) }
       return last
     }
     // A runbook's name wins over an id that happens to start with it.
-    if let run = all.first(where: { $0.id == name }) { return run }
-    if let run = try all.latest(of: name, where: isMeant) { return run }
-    let fitting = all.filter { !name.isEmpty && $0.id.hasPrefix(name) }
+    if let run = try await summary(ifAny: name) { return run }
+    if let run = try await latest(of: name, where: isMeant) { return run }
+    let fitting = RunID.isValid(name) ? try await ids(beginningWith: name, limit: 8) : []
     guard let run = fitting.first else {
+      let kinds = try await census().keys.filter(\.hasStarted)
+      let names = kinds.map(\.runbook).sorted() + kinds.map(\.identity.description).sorted()
       throw .noSuchRun(
         name,
-        suggestions: [started.map(\.runbook) + started.map(\.identity.description), all.map(\.id)].compactMap {
+        suggestions: [names, try await runs(limit: 1000).map(\.id)].compactMap {
           Suggestion.nearest(to: name, among: $0)
         })
     }
-    guard fitting.count == 1 else {
-      throw .ambiguousRun(name, matches: fitting.prefix(8).map(\.id))
-    }
-    return run
+    guard fitting.count == 1 else { throw .ambiguousRun(name, matches: fitting) }
+    return try await summary(of: run)
   }
 
   /// An id that no run has: four characters, more where many are taken.
@@ -149,18 +153,6 @@ extension RunStore {
       }
     }
     throw .other("no free run id")
-  }
-}
-
-extension [RunSummary] {
-  /// The first run of a runbook, which is given by its plain name, its listed name or its whole identity.
-  package func latest(of name: String, where isMeant: (RunSummary) -> Bool = { _ in true }) throws(JournalError) -> RunSummary? {
-    let own = filter { $0.notStarted == nil && [$0.runbook, $0.identity.name, "\($0.identity.name)@\($0.environment ?? "")"].contains(name) }
-    // The latest run of any environment would too often be that of the wrong one.
-    if Set(own.map(\.environment)).count > 1 {
-      throw .ambiguousRun(name, matches: Set(own.map { "\($0.identity.name)@\($0.environment ?? "")" }).sorted())
-    }
-    return own.first(where: isMeant) ?? own.first
   }
 }
 

@@ -169,16 +169,11 @@ struct Batch: Sendable {
   private func begin(_ db: any Database) throws -> Int {
     guard let beginning else { throw Damage(detail: "run \(run) is gone") }
     let source = beginning.source
-    let inserted = try db.first(
-      """
-      INSERT INTO run (id, description, plan, sources, binding, start) VALUES (?, ?, ?, ?, ?, ?)
-      RETURNING number
-      """, source.id, source.description, source.plan, source.sources, source.binding, source.start
-    ) { try $0.int(0) }
-    guard let number = inserted else { throw Damage(detail: "run \(run): no number") }
+    let start = source.start
+    let number = try SharedParts.insert(source, start: start, db)
     try db.run(
       "INSERT INTO head (run, epoch, events, hash) VALUES (?, ?, 0, ?)",
-      number, epoch - 1, source.start)
+      number, epoch - 1, start)
     try Projection.begin(run: number, hosts: beginning.hosts, db)
     try ReceiverRows.begin(run: number, receivers: beginning.receivers, db)
     return number

@@ -9,6 +9,8 @@ import RunbookEngine
 package final class DatabaseStore: RunStore {
   let thread: JournalThread
   let backend: any Backend
+  private let plans: DecodedParts<Plan> = DecodedParts(.plan)
+  private let sources: DecodedParts<[String: String]> = DecodedParts(.sources)
 
   /// Opens the state at `place`: a directory, or the address of a database (`postgres://…`).
   ///
@@ -46,12 +48,22 @@ package final class DatabaseStore: RunStore {
     try await withOwners(read { db in try SummaryRows.open(db) })
   }
 
-  package func marks() async throws(JournalError) -> [RunMark] {
-    try await read { db in try SummaryRows.marks(db) }
+  package func ids(beginningWith prefix: String, limit: Int) async throws(JournalError) -> [String] {
+    // Not a range of the index: in some collations, that would miss ids.
+    try await read { db in
+      try db.all(
+        """
+        SELECT id FROM run WHERE id LIKE ? AND (SELECT count(*) FROM summary WHERE summary.run = run.number) > 0
+        ORDER BY number + 0 DESC LIMIT ?
+        """, prefix + "%", limit
+      ) { try $0.text(0) }
+    }
   }
 
   package func summaries(of marks: [RunMark]) async throws(JournalError) -> [RunSummary?] {
-    let found = try await read { db in try marks.map { try SummaryRows.one(number: $0.number, db) } }
+    if marks.isEmpty { return [] }
+    let byNumber = try await read { db in try SummaryRows.some(marks.map(\.number), db) }
+    let found = marks.map { byNumber[$0.number] }
     var owned = try await withOwners(found.compactMap(\.self))[...]
     return found.map { $0 == nil ? nil : owned.popFirst() }
   }
@@ -77,7 +89,12 @@ package final class DatabaseStore: RunStore {
   }
 
   package func source(of run: String) async throws(JournalError) -> RunSource {
-    try await read { db in try RunRows(of: run, db).source().0.decoded() }
+    try await read { [plans, sources] db in
+      let rows = try RunRows(of: run, db)
+      return try RunSource(
+        description: rows.description(), plan: plans.value(of: rows, db), sources: sources.value(of: rows, db),
+        binding: rows.binding())
+    }
   }
 
   package func bindings(of run: String) async throws(JournalError) -> [Binding] {
@@ -141,6 +158,7 @@ package final class DatabaseStore: RunStore {
 
   package func createRun(_ source: RunSource) async throws(JournalError) -> any Journal {
     precondition(RunID.isValid(source.description.id), "run id \(source.description.id)")
+    await shelve()
     return try await thread.run { [self] () throws(JournalError) in
       let stored = try StoredSource(source)
       let ownership = try backend.own(stored.id, isNew: true)

@@ -17,7 +17,8 @@ enum Projection {
         WHERE run = ?
         """, description.runbook, description.title, description.operator, description.machine,
         fact.time.milliseconds, run)
-    case .ownerTook:
+    case .ownerTook(let epoch, _, _, _, _):
+      if epoch > 1 { try Shelves.takeOff(run, db) }
       try db.run(
         "UPDATE summary SET ended = NULL, outcome = NULL, stopped = NULL WHERE run = ?", run)
     case .ownerLeft:

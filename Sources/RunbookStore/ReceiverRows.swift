@@ -16,11 +16,13 @@ enum ReceiverRows {
   }
 
   static func behind(_ db: any Database) throws -> [ReceiverPosition] {
-    try db.all(
+    // A run is shelved only when its receivers are up to date.
+    let loose = try Shelves(db).exist ? "AND told.run IN (SELECT run FROM summary WHERE shelf = 0)" : ""
+    return try db.all(
       """
       SELECT run.id, told.receiver, told.event, told.until, head.events FROM told
       JOIN run ON run.number = told.run JOIN head ON head.run = told.run
-      WHERE told.event < head.events ORDER BY told.run, told.receiver
+      WHERE told.event < head.events \(loose) ORDER BY told.run, told.receiver
       """
     ) { row in
       ReceiverPosition(

@@ -79,7 +79,7 @@ extension DatabaseStore {
     giveUp: () async throws(JournalError) -> Void
   ) async throws(JournalError) {
     let number = try await read { db in try RunRows(of: run, db).number }
-    let copied = try await read { db in try CopiedRows(of: .run, number, db) }
+    let (source, start) = try await read { db in try RunRows(of: run, db).source() }
     // A run may be copied back to where it came from, if the history there is a prefix of this one.
     let left = try await target.read { db in try Self.departure(of: run, db) }
     let own = try await read { db in try Self.departure(of: run, db) }
@@ -100,8 +100,7 @@ extension DatabaseStore {
         }
         try RunRemoval.remove(there, db)
       }
-      try copied.insert(nil, db)
-      return try RunRows(of: run, db).number
+      return try SharedParts.insert(source, start: start, db)
     }
     for table in [CopiedTable.event, .output] {
       var last = 0
@@ -184,8 +183,6 @@ private struct CopiedTable: Sendable {
   var order: String?
   var page = 1
 
-  static let run = CopiedTable(
-    name: "run", columns: ["id", "description", "plan", "sources", "binding", "start"])
   static let event = CopiedTable(
     name: "event", columns: ["sequence", "time", "body", "output", "hash"], order: "sequence",
     page: 1000)
@@ -222,22 +219,21 @@ private struct CopiedRows: Sendable {
         ORDER BY \(order) LIMIT \(table.page)
         """, run, number, read: read)
     } else {
-      let key = table.name == "run" ? "number" : "run"
-      rows = try db.all("SELECT \(columns) FROM \(table.name) WHERE \(key) = ?", run, read: read)
+      rows = try db.all("SELECT \(columns) FROM \(table.name) WHERE run = ?", run, read: read)
     }
     last = numbers.last
   }
 
-  /// - Parameter run: the run's number in the target; nil for the `run` row, which is assigned one.
-  func insert(_ run: Int?, _ db: any Database) throws {
-    let columns = (run == nil ? [] : ["run"]) + table.columns
+  /// - Parameter run: the run's number in the target.
+  func insert(_ run: Int, _ db: any Database) throws {
+    let columns = ["run"] + table.columns
     let values = [String](repeating: "?", count: columns.count).joined(separator: ", ")
     // The rows may exist already: a transaction is retried if its acknowledgement was lost.
     let sql =
       "INSERT INTO \(table.name) (\(columns.joined(separator: ", "))) VALUES (\(values)) "
       + "ON CONFLICT DO NOTHING"
     for row in rows {
-      try db.perform(sql, (run.map { [SQLArgument.integer($0)] } ?? []) + row)
+      try db.perform(sql, [SQLArgument.integer(run)] + row)
     }
   }
 }

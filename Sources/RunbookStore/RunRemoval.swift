@@ -7,6 +7,8 @@ enum RunRemoval {
       RETURNING piece
       """
     while try !db.all(page, run, read: { try $0.int(0) }).isEmpty {}
+    try Shelves.takeOff(run, db)
+    try SharedParts.release(run, db)
     for table in ["event", "request", "summary", "held", "told", "head"] {
       try db.run("DELETE FROM \(table) WHERE run = ?", run)
     }

@@ -22,16 +22,24 @@ struct RunRows {
 
   /// The source that the run was started with, and its stored hash.
   func source() throws -> (StoredSource, start: [UInt8]) {
-    let found = try db.first(
-      "SELECT description, plan, sources, binding, start FROM run WHERE number = ?", number
-    ) { row in
-      let source = StoredSource(
-        id: id, description: row.bytes(0), plan: row.bytes(1), sources: row.bytes(2),
-        binding: row.bytes(3))
-      return (source, start: row.bytes(4))
-    }
+    let (description, start) = try beginning()
+    let source = try StoredSource(
+      id: id, description: description, plan: SharedParts.bytes(.plan, of: number, db),
+      sources: SharedParts.bytes(.sources, of: number, db), binding: SharedParts.bytes(.binding, of: number, db))
+    return (source, start)
+  }
+
+  private func beginning() throws -> (description: [UInt8], start: [UInt8]) {
+    let found = try db.first("SELECT description, start FROM run WHERE number = ?", number) { ($0.bytes(0), $0.bytes(1)) }
     guard let found else { throw Damage(detail: "no run \(number)") }
     return found
+  }
+
+  func description() throws -> RunDescription { try StoredSource.description(beginning().description, of: id) }
+
+  /// The one that the run was started with.
+  func binding() throws -> Binding {
+    try StoredSource.decode(SharedParts.bytes(.binding, of: number, db), "binding", of: id)
   }
 
   func bindings() throws -> [Binding] {
@@ -43,7 +51,7 @@ struct RunRows {
       ORDER BY sequence
       """, number
     ) { try EventCoding.decode($0.bytes(0)) }
-    var bindings: [Binding] = [try source().0.decodedBinding()]
+    var bindings: [Binding] = [try binding()]
     for event in events {
       if case .adopted(let adoption) = event { bindings.append(adoption.binding) }
       if case .placesResolved(let hosts) = event { bindings[bindings.count - 1].place(hosts) }

@@ -42,7 +42,7 @@ enum Schema {
     try db.first(sql) { try $0.int(0) } ?? 0
   }
 
-  static let steps = [version1, version2]
+  static let steps = [version1, version2, version3]
 
   private static let version1 = """
     -- What a run began with; never changed afterwards. description, plan, sources and binding are
@@ -138,5 +138,44 @@ enum Schema {
       until INTEGER NOT NULL,
       PRIMARY KEY (run, receiver)
     ) STRICT, WITHOUT ROWID;
+    """
+
+  private static let version3: String = """
+    -- The runs of one kind that have ended (`Shelves`). A summary's shelf is 0 while the run is loose.
+    CREATE TABLE shelf (
+      number INTEGER PRIMARY KEY,
+      runbook TEXT NOT NULL,
+      name TEXT NOT NULL,
+      environment TEXT,
+      operator TEXT NOT NULL,
+      not_started TEXT,
+      outcome TEXT NOT NULL,
+      runs INTEGER NOT NULL,
+      newest INTEGER NOT NULL
+    ) STRICT;
+    ALTER TABLE summary ADD COLUMN shelf INTEGER NOT NULL DEFAULT 0;
+    CREATE INDEX summary_by_shelf ON summary (shelf, run);
+    CREATE INDEX summary_by_end ON summary (shelf, ended);
+    CREATE INDEX summary_open ON summary (run) WHERE outcome IS NULL;
+    DROP INDEX summary_by_runbook;
+    CREATE INDEX request_by_run ON request (run);
+
+    -- Large plans, sources and bindings by their SHA-256, and the runs that have them (`SharedParts`).
+    CREATE TABLE shared (digest BLOB PRIMARY KEY, bytes BLOB NOT NULL) STRICT;
+    CREATE TABLE sharing (
+      run INTEGER NOT NULL REFERENCES run (number),
+      part TEXT NOT NULL,
+      digest BLOB NOT NULL REFERENCES shared (digest),
+      PRIMARY KEY (run, part)
+    ) STRICT, WITHOUT ROWID;
+    CREATE INDEX sharing_by_digest ON sharing (digest, run);
+
+    -- Where runs were moved to, with the time of the newest event among them (`ArchivedRuns`).
+    CREATE TABLE archive (
+      number INTEGER PRIMARY KEY,
+      directory TEXT NOT NULL UNIQUE,
+      last_event INTEGER NOT NULL
+    ) STRICT;
+    CREATE TABLE archived (id TEXT PRIMARY KEY, archive INTEGER NOT NULL) STRICT, WITHOUT ROWID;
     """
 }

@@ -22,7 +22,7 @@ extension DatabaseStore {
     }
   }
 
-  static func set(_ name: String, to value: String, _ db: any Database) throws {
+  private static func set(_ name: String, to value: String, _ db: any Database) throws {
     try settings.create(db)
     try db.run(
       """

@@ -14,18 +14,19 @@ struct StoredSource: Sendable {
   var start: [UInt8] { HashChain.first([Array(id.utf8), description, plan, sources, binding]) }
 
   func decoded() throws -> RunSource {
-    guard case .runStarted(let description) = try EventCoding.decode(description) else {
-      throw Damage(detail: "run \(id): description")
-    }
-    return RunSource(
-      description: description, plan: try decode(plan, "plan"),
-      sources: try decode(sources, "sources"),
-      binding: try decodedBinding())
+    try RunSource(
+      description: Self.description(description, of: id), plan: Self.decode(plan, "plan", of: id),
+      sources: Self.decode(sources, "sources", of: id), binding: Self.decode(binding, "binding", of: id))
   }
 
-  func decodedBinding() throws -> Binding { try decode(binding, "binding") }
+  static func description(_ bytes: [UInt8], of id: String) throws -> RunDescription {
+    guard case .runStarted(let description) = try EventCoding.decode(bytes) else {
+      throw Damage(detail: "run \(id): description")
+    }
+    return description
+  }
 
-  private func decode<Value: Decodable>(_ bytes: [UInt8], _ part: String) throws -> Value {
+  static func decode<Value: Decodable>(_ bytes: [UInt8], _ part: String, of id: String) throws -> Value {
     do {
       return try JSONDecoder().decode(Value.self, from: Data(bytes))
     } catch {

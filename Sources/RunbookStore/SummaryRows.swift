@@ -17,14 +17,24 @@ enum SummaryRows {
     try db.first(columns + " WHERE run.id = ?", run) { try summary($0) }
   }
 
-  static func one(number: Int, _ db: any Database) throws -> RunSummary? {
-    try db.first(columns + " WHERE summary.run = ?", number) { try summary($0) }
-  }
+  /// How many runs one statement reads.
+  static let page: Int = 128
 
-  static func marks(_ db: any Database) throws -> [RunMark] {
-    try db.all(
-      "SELECT summary.run, summary.started, head.events FROM summary JOIN head ON head.run = summary.run ORDER BY summary.run DESC"
-    ) { RunMark(number: try $0.int(0), started: try $0.int(1), events: try $0.int(2)) }
+  /// By their numbers; without those that are gone.
+  static func some(_ numbers: [Int], _ db: any Database) throws -> [Int: RunSummary] {
+    var found: [Int: RunSummary] = [:]
+    for start in stride(from: 0, to: numbers.count, by: page) {
+      let some = numbers[start...].prefix(page)
+      // SQLite keeps every statement that it has compiled, so there are only two lengths.
+      let length = some.count <= 8 ? 8 : page
+      let marks = [String](repeating: "?", count: length).joined(separator: ", ")
+      let values: [Int] = Array(some) + repeatElement(numbers[start], count: length - some.count)
+      try db.step(columns + " WHERE summary.run IN (\(marks))", values) { row in
+        found[try row.int(15)] = try summary(row)
+        return true
+      }
+    }
+    return found
   }
 
   private static let columns = """
@@ -32,7 +42,7 @@ enum SummaryRows {
       summary.hosts, summary.started, summary.ended, summary.outcome, summary.stopped,
       head.events, event.time,
       CASE WHEN summary.outcome IS NOT NULL THEN event.body END,
-      CASE WHEN summary.outcome IS NOT NULL THEN earlier.body END, run.description
+      CASE WHEN summary.outcome IS NOT NULL THEN earlier.body END, run.description, summary.run
     FROM summary
     JOIN run ON run.number = summary.run
     JOIN head ON head.run = summary.run

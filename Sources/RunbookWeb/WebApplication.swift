@@ -32,7 +32,6 @@ package struct WebApplication: Sendable {
     guests.post("sign-out") { request, _ in authenticator.signOut(request) }
     RunListRoutes(runs: runs, launcher: launcher, inputs: ListedInputs(store: store)).register(
       on: guests)
-    ScheduleRoutes(runs: runs).register(on: guests)
     StartRoutes(runs: runs, launcher: launcher).register(on: guests)
     APIRoutes(runs: runs).register(on: guests.group("api"))
     MetricsRoutes(runs: runs).register(on: guests)
@@ -46,6 +45,7 @@ package struct WebApplication: Sendable {
 
     let api = guests.group("api/v1")
     let apiRun = api.group("runs/:run").add(middleware: RunAccess(runs: runs, redirects: false))
+    ScheduleRoutes(runs: runs, launcher: launcher).register(on: guests, api: api)
     StartAPI(runs: runs, launcher: launcher).register(on: api)
     RunAPI(runs: runs, location: location).register(on: api, run: apiRun)
     DecisionAPI(runs: runs, control: control).register(on: apiRun)

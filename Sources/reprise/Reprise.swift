@@ -50,7 +50,7 @@ struct Reprise: ParsableCommand {
     (
       "Work with others",
       [
-        ServeCommand.self, InviteCommand.self, StandbyCommand.self, McpCommand.self,
+        ServeCommand.self, SchedulesCommand.self, InviteCommand.self, StandbyCommand.self, McpCommand.self,
         AllowCommand.self,
       ]
     ),

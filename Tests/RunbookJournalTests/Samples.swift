@@ -100,6 +100,7 @@ extension DatabaseStore {
   func rebuildProjection() async throws {
     try await write { db in
       try db.run("DELETE FROM summary")
+      try db.run("DELETE FROM shelf")
       try db.run("DELETE FROM held")
     }
     for id in try await read({ db in

@@ -212,7 +212,7 @@ struct HostFileTests {
       #"""
       XDG_STATE_HOME="$PWD/a home" REPRISE_STATE_FALLBACKS=
       mkdir -p "$XDG_STATE_HOME/reprise/r1"
-      reprise_list_left | cut -f 1
+      reprise_list_left | cut -s -f 1
       """#)
     #expect(text == "r1\n")
   }

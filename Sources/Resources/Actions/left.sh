@@ -1,7 +1,8 @@
 # Lists and removes what runs left on a host: state directories, and backups of replaced files.
 # Needs files.sh before it.
 #
-# In:  reprise_names   the entries to remove, one per line
+# In:  reprise_names   the entries to remove or to ask about, one per line
+#      reprise_after   the entry after which a listing continues. An answer is limited to 64 KiB, so it is one page
 #      reprise_days    the age in days from which a backup counts as old
 
 # Runs the command for each directory that holds state (places.sh), named in reprise_base.
@@ -14,24 +15,41 @@ reprise_each_base() {
   done
 }
 
-# NAME<tab>KIB of each state directory.
-reprise_list_left() { reprise_each_base reprise_list_base; }
+reprise_find_directories() { find "$1/" -mindepth 1 -maxdepth 1 -type d 2> /dev/null || :; }
+
+# Prints the first $1 lines that sort after $2 and could name something of ours.
+reprise_next_page() {
+  _after=$2 LC_ALL=C awk '/^[0-9A-Za-z_=.~\/-]+$/ && length($0) <= 200 && $0 "" > ENVIRON["_after"] ""' |
+    LC_ALL=C sort -u | head -n "$1"
+}
+
+# NAME<tab>KIB of the next state directories, and then the last NAME alone.
+reprise_list_left() {
+  _page=$(reprise_each_base reprise_find_in_base | sed 's|.*/||; /^kept-files$/d' | reprise_next_page 1000 "${reprise_after-}" | head -c 40000 && echo .)
+  _page=${_page%"$_newline"*}
+  case $_page in . | '') return 0 ;; esac
+  reprise_each_base reprise_list_base
+  printf '%s\n' "${_page##*"$_newline"}"
+}
+
+reprise_find_in_base() { reprise_find_directories "$reprise_base"; }
 
 reprise_list_base() {
-  # One process for all of them: there may be thousands.
-  find "$reprise_base/" -mindepth 1 -maxdepth 1 -type d ! -name kept-files -exec du -sk {} + 2> /dev/null |
-    awk '{ size = $1; sub(/.*\//, ""); print $0 "\t" size }'
+  # shellcheck disable=SC2086 # a name is one word
+  (cd -- "$reprise_base" && du -sk -- $_page) 2> /dev/null | awk '{ print $2 "\t" $1 }'
 }
 
 # The names of the state directories in which an action, or a process that outlived its timeout, is still running.
 reprise_list_running() { reprise_each_base reprise_list_running_in_base; }
 
-reprise_list_running_in_base() {
-  for _run in "$reprise_base"/*/; do
-    _run=${_run%/}
-    if reprise_is_at_work "$_run"; then printf '%s\t0\n' "${_run##*/}"; fi
+reprise_list_running_in_base() (
+  cd -- "$reprise_base" 2> /dev/null || exit 0
+  # shellcheck disable=SC2086 # a name is one word
+  if [ -n "${reprise_names-}" ]; then set -- $reprise_names; else set -- *; fi
+  for _run in "$@"; do
+    if reprise_is_at_work "./$_run"; then printf '%s\t0\n' "$_run"; fi
   done
-}
+)
 
 # Reads the claims in the run's directory $1, and the notes of survivors beside them (supervisor.sh).
 reprise_is_at_work() {
@@ -62,7 +80,8 @@ reprise_is_alive() {
 reprise_remove_left() { reprise_each_base reprise_remove_from_base; }
 
 reprise_remove_from_base() {
-  printf '%s\n' "$reprise_names" | while IFS= read -r name; do
+  set --
+  for name in $reprise_names; do
     case $name in
       '' | kept-files | *[!0-9A-Za-z_=-]*) continue ;;
     esac
@@ -73,35 +92,57 @@ reprise_remove_from_base() {
         case $_holder in /*/reprise-code.*) rm -rf -- "$_holder" || : ;; esac
       fi
     done
-    rm -rf -- "${reprise_base:?}/$name"
+    set -- "$@" "${reprise_base:?}/$name"
+  done
+  if [ "$#" -gt 0 ]; then rm -rf -- "$@"; fi
+}
+
+# Prints a tab-separated line for each of the next backups of this user: RUN/KEY, MARK, KIB, `old` or nothing, and PLACE.
+# PLACE is empty for a step that created a new file and so has no backup. RUN/KEY alone says that the listing is
+# complete up to there.
+reprise_list_kept() {
+  _after=${reprise_after-}
+  _page=$(reprise_each_store reprise_find_in_store | sed 's|.*/||; s|$|/|' | reprise_next_page 300 "${_after%%/*}")
+  # No key sorts after `~`.
+  for _listed in $({
+    for _run in $_page; do echo "$_run~"; done
+    reprise_each_store reprise_find_keys
+  } | reprise_next_page 1000 "$_after"); do
+    case $_listed in *\~) ;; *) reprise_each_store reprise_list_store ;; esac
+    printf '%s\n' "$_listed"
+  done | head -c 60000
+}
+
+reprise_find_in_store() { if reprise_is_own "$_store"; then reprise_find_directories "$_store"; fi; }
+
+reprise_find_keys() {
+  reprise_is_own "$_store" || return 0
+  for _run in $_page; do
+    for _kept in "$_store/$_run"*; do printf '%s\n' "${_kept#"$_store/"}"; done
   done
 }
 
-# Prints a tab-separated line for each backup of this user: RUN/KEY, MARK, KIB, `old` or nothing, and PLACE.
-# PLACE is empty for a step that created a new file and so has no backup.
-reprise_list_kept() { reprise_each_store reprise_list_store; }
-
 reprise_list_store() {
-  reprise_is_own "$_store" || return 0
-  for _kept in "$_store"/*/*/; do
-    _kept=${_kept%/}
-    if [ ! -f "$_kept/mark" ]; then continue; fi
-    _old=old
-    if [ "$reprise_days" -gt 0 ]; then
-      _old=$(find "$_kept" -prune -mtime "+$((reprise_days - 1))" | sed 's/.*/old/')
-    fi
-    _count=0
-    for _place in "$_kept/was"/* "$_kept/was"/.[!.]* "$_kept"/replaced*/* "$_kept"/replaced*/.[!.]*; do
-      if [ ! -e "$_place" ] && [ ! -L "$_place" ]; then continue; fi
-      _count=1
-      reprise_tell_kept "$(du -sk -- "$_place" | awk '{ print $1 }')" "$_place"
-    done
-    if [ "$_count" -eq 0 ]; then reprise_tell_kept 0 ''; fi
+  _kept=$_store/$_listed
+  reprise_is_own "$_store" && [ -f "$_kept/mark" ] || return 0
+  _old=old
+  if [ "$reprise_days" -gt 0 ]; then
+    _old=$(find "$_kept" -prune -mtime "+$((reprise_days - 1))" | sed 's/.*/old/')
+  fi
+  _mark=$(cat -- "$_kept/mark")
+  set --
+  # What a rollback has set aside comes first, since the listing of a large directory may be cut.
+  for _place in "$_kept"/replaced*/* "$_kept"/replaced*/.[!.]* "$_kept/was"/* "$_kept/was"/.[!.]*; do
+    if [ ! -e "$_place" ] && [ ! -L "$_place" ]; then continue; fi
+    set -- listed
+    reprise_word 1 "$(du -sk -- "$_place")"
+    reprise_tell_kept "$_word" "$_place"
   done
+  if [ "$#" -eq 0 ]; then reprise_tell_kept 0 ''; fi
 }
 
 reprise_tell_kept() {
-  printf '%s\t%s\t%s\t%s\t%s\n' "${_kept#"$_store/"}" "$(cat -- "$_kept/mark")" "$1" "$_old" "$2"
+  printf '%s\t%s\t%s\t%s\t%s\n' "$_listed" "$_mark" "$1" "$_old" "$2"
 }
 
 # reprise_each_kept DO: for each RUN/KEY in reprise_names, with its directory in _kept.
@@ -121,9 +162,13 @@ reprise_each_in_store() {
 
 # Deletes the backup files and leaves a marker, so that a later rollback can't claim to have restored them.
 reprise_purge_kept() {
+  reprise_drop_spare "$_kept"
   if [ -d "$_kept/was" ]; then : > "$_kept/purged"; fi
   rm -rf -- "$_kept/was" "$_kept"/replaced*
 }
 
 # Deletes the whole backup directory, for a run that will never be rolled back.
-reprise_drop_kept() { rm -rf -- "$_kept"; }
+reprise_drop_kept() {
+  reprise_drop_spare "$_kept"
+  rm -rf -- "$_kept"
+}

@@ -117,6 +117,44 @@ paths:
         "204": {description: No alert is firing}
         4XX: *error
         5XX: *error
+  /schedules:
+    get:
+      operationId: listSchedules
+      summary: The schedules that the caller may see
+      parameters: *paging
+      responses:
+        "200":
+          description: A page of `reprise schedules --json`
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items]
+                properties:
+                  items: {type: array, items: {$ref: "#/components/schemas/Schedule"}}
+                  next: {$ref: "#/components/schemas/Next"}
+        4XX: *error
+        5XX: *error
+  /schedules/{schedule}/pause:
+    parameters: &schedule
+      - {name: schedule, in: path, required: true, schema: {type: string}}
+    post:
+      operationId: pauseSchedule
+      summary: Start no more runs of a schedule, on any server
+      responses: &scheduleResponses
+        "200":
+          description: The schedule as it is now
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Schedule"}
+        4XX: *error
+        5XX: *error
+  /schedules/{schedule}/resume:
+    parameters: *schedule
+    post:
+      operationId: resumeSchedule
+      summary: End a schedule's pause, without making up for it
+      responses: *scheduleResponses
   /runs/{run}:
     parameters: &run
       - $ref: "#/components/parameters/run"
@@ -543,6 +581,7 @@ components:
                     host: {type: string}
                     verdict: {type: string}
               digest: {$ref: "#/components/schemas/Digest"}
+              warning: {type: string, description: What the runbook's last run has left half done}
               next: {$ref: "#/components/schemas/Next"}
     Error:
       description: |
@@ -614,6 +653,20 @@ components:
               least: {type: string}
               most: {type: string}
               access: {type: string, enum: [restricted, reserved]}
+    Schedule:
+      type: object
+      required: [schedule, runbook, cron, timeZone]
+      properties:
+        schedule: {type: string}
+        runbook: {type: string}
+        environment: {type: string}
+        cron: {type: string}
+        timeZone: {type: string}
+        next: {type: string, format: date-time, description: Absent while it is paused}
+        pausedBy: {type: string}
+        heldBy: {type: string, description: The run that keeps the next one from starting}
+        reason: {type: string, description: Why that run holds it}
+        lastRun: {$ref: "#/components/schemas/RunSummary"}
     RunSummary:
       type: object
       required: [run, runbook, state, started, last, by, hosts, isResumable]
@@ -646,6 +699,7 @@ components:
           properties:
             listedName: {type: string, description: The runbook's name in `/runbooks`}
             revision: {$ref: "#/components/schemas/Revision"}
+            warning: {type: string, description: "For a new run: what the one before has left half done"}
             commit: {type: string, description: The git commit of the runbook in effect}
             modified: {type: boolean, description: Its files differ from that commit}
             questions:

@@ -4,6 +4,15 @@
   const page = document.body.dataset;
   let ahead = Number(page.now) - Date.now();
 
+  // The server renders times in the zone that this cookie names. A page that came without it is loaded again, once.
+  const zone = `reprise-zone=${Intl.DateTimeFormat().resolvedOptions().timeZone}`;
+  const knowsZone = () => document.cookie.split("; ").includes(zone);
+  if (!knowsZone()) {
+    document.cookie = `${zone}; Path=${page.root.replace(/(.)\/$/, "$1")}; Max-Age=31536000; SameSite=Lax`;
+    const isElsewhere = Number(page.offset) !== -new Date(Number(page.now)).getTimezoneOffset();
+    if (isElsewhere && knowsZone() && document.querySelector("#list, #now")) location.reload();
+  }
+
   const two = number => String(number).padStart(2, "0");
   const elapsed = seconds =>
     seconds < 100 ? `${seconds}s`

@@ -28,6 +28,13 @@ package enum Obstacle: Sendable {
     return later.isEmpty ? nil : .laterRuns(later)
   }
 
+  /// What a page says before anybody asks to continue.
+  @MainActor package static func closure(of state: RunState, in store: any RunStore) async
+    -> Blackout?
+  {
+    await Admission.blackout(of: state, overriding: [], in: store) { _ in }
+  }
+
   /// Why a run stops after a yes. The answer is recorded even if other runs can't be read.
   @MainActor static func afterAnswer(in state: RunState, _ store: any RunStore) async -> Blackout? {
     do {
@@ -59,7 +66,8 @@ package enum Obstacle: Sendable {
     case .closed(let blackout): blackout
     case .laterRuns:
       Blackout(
-        safeguards: [.laterRuns], reason: "later runs have held its lock or changed its files")
+        safeguards: [.laterRuns], reason: "later runs have held its lock or changed the same things"
+      )
     }
   }
 

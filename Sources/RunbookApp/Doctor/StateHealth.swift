@@ -18,7 +18,8 @@ import RunbookSystem
     get async {
       do {
         let place = location.isDatabase ? [] : writable + disk
-        return try await place + chains(try await location.openStore())
+        let store = try await location.openStore()
+        return try await place + chains(store) + [Retention.growth(of: store)].compactMap(\.self)
       } catch CommandError.noRuns {
         return [
           Finding(
@@ -71,8 +72,7 @@ import RunbookSystem
   ) async throws(JournalError) -> [Finding] {
     guard location.isDatabase else { return [] }
     var findings: [Finding] = []
-    var seen: Set<String> = []
-    for run in runs where run.notStarted == nil && seen.insert(run.identity.description).inserted {
+    for run in runs {
       let hosts = try await store.bindings(of: run.id).last?.hosts ?? []
       let shared = location.hostsOfState(among: hosts)
       guard !shared.isEmpty else { continue }
@@ -89,28 +89,30 @@ import RunbookSystem
 
   /// Verifies the hash of every event of every run.
   private func chains(_ store: any RunStore) async throws(JournalError) -> [Finding] {
-    let runs = try await store.runs(limit: .max)
-    var events = 0
+    var runs = try await RunCursor(RunQuery(), in: store)
+    var (events, resumable, newest) = (0, [RunSummary](), [RunIdentity: RunSummary]())
     var broken: [Finding] = []
     let patience = ProgressNotice()
     patience.begins("reading \(Words.count(runs.count, "run"))")
     defer { patience.end() }
-    for run in runs {
+    while let run = try await runs.next() {
+      if run.isResumable { resumable.append(run) }
+      if run.notStarted == nil, newest[run.identity] == nil { newest[run.identity] = run }
       switch try await store.verify(run.id) {
       case .intact(let count, _): events += count
       case .broken(let breach):
         broken.append(
           Finding(
             area: .state, grade: .bad, text: "damaged: \(breach.detail(run.id))",
-            help: "restore a good copy of the state directory; other runs are not affected"))
+            help: "restore a good copy of the state directory; only the runs named here are affected"))
       }
     }
     var open: [RunSummary] = []
-    for run in runs where run.isResumable {
+    for run in resumable {
       if run.state == .ended(.failed), (try? await store.state(of: run.id))?.isFinishedDiagnosis == true { continue }
       open.append(run)
     }
-    var findings = broken + (try await stateHostWarnings(runs, store))
+    var findings = broken + (try await stateHostWarnings(newest.values.sorted { $0.started > $1.started }, store))
     if broken.isEmpty {
       findings.append(
         Finding(

@@ -52,7 +52,10 @@ package struct Environment: Sendable {
     }
     for setting in section.all("notify") {
       let origin = Origin(file: file, line: setting.line, column: 1)
-      receivers.append(try setting.read("a URL, " + Self.sources) { Self.receiver($0, at: origin) })
+      receivers.append(
+        try setting.read("`on failure` or nothing, and then a URL, " + Self.sources) {
+          Self.receiver($0, at: origin)
+        })
     }
   }
 
@@ -96,6 +99,11 @@ package struct Environment: Sendable {
   }
 
   private static func receiver(_ text: String, at origin: Origin) -> ReceiverDeclaration? {
+    if let match = text.wholeMatch(of: /on\s+failure\s+([hf].*)/) {
+      var receiver = receiver(String(match.1), at: origin)
+      receiver?.isForFailures = true
+      return receiver
+    }
     if text.wholeMatch(of: /https?:\/\/[!-~]+/) != nil {
       return ReceiverDeclaration(address: Template(text: text), origin: origin)
     }

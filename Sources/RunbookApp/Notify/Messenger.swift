@@ -17,6 +17,8 @@ import RunbookSystem
   private let say: (String) -> Void
   private let clock = SystemClock()
   private var runs: [String: Notices] = [:]
+  /// When each of those was last needed.
+  private var used: [String: Timestamp] = [:]
   /// Receivers with a message in flight, as `[run, receiver number]`.
   private var atWork: Set<[String]> = []
   /// Receivers whose address can't be read on this machine, and when to try again.
@@ -85,23 +87,59 @@ import RunbookSystem
     // Ignore store errors: the code that depends on the state reports them.
     guard !lacksCurl, let receivers = try? await store.untold() else { return }
     let now = clock.now()
+    forgetOldRuns(at: now)
     for receiver in receivers where receiver.until <= now && only ?? receiver.run == receiver.run {
       let key = [receiver.run, String(receiver.number)]
       guard !atWork.contains(key), resting[key] ?? now <= now else { continue }
       // Start nothing after the loop is cancelled: `finish` would not wait for it.
-      guard let notices = try? await read(receiver.run, upTo: receiver.last), !Task.isCancelled else { continue }
-      var next = notices.all.first { $0.event > receiver.event }
-      if next == nil, !notices.isLeft {
+      guard let notices = try? await read(receiver.run, upTo: receiver.last),
+        var due = try? await due(notices, to: receiver), !Task.isCancelled, !atWork.contains(key)
+      else { continue }
+      if due.isEmpty, !notices.isLeft {
         // While the run has an owner, more messages may follow.
         guard await isLost(receiver.run) else { continue }
-        next = notices.death
+        due = [notices.death]
       }
       atWork.insert(key)
-      Task {
-        try? await tell(receiver, next, notices)
+      Task { [due] in
+        try? await tell(receiver, due, notices)
         atWork.remove(key)
       }
     }
+  }
+
+  /// A server would otherwise keep every run of the year.
+  private func forgetOldRuns(at now: Timestamp) {
+    used = used.filter { now < $0.value + 120_000 }
+    runs = runs.filter { used[$0.key] != nil }
+    lost = lost.filter { used[$0.key] != nil }
+    resting = resting.filter { now < $0.value }
+  }
+
+  /// The messages that the receiver wants and has not had.
+  private func due(_ notices: Notices, to receiver: ReceiverPosition) async throws(JournalError) -> [Notice] {
+    let new = notices.all.filter { $0.event > receiver.event }
+    guard notices.state.plan.receivers?.dropFirst(receiver.number).first?.isForFailures == true,
+      let run = notices.state.description
+    else { return new }
+    guard new.contains(where: { $0.trouble != nil || $0.kind == .ends }) else { return [] }
+    let isRoutine = run.operator.hasPrefix(Schedule.personPrefix)
+    let earlier = try await standingFailures(before: run, ofSameStarter: isRoutine)
+    return notices.changesOfState(after: earlier, isRoutine: isRoutine).filter { $0.event > receiver.event }
+  }
+
+  /// Those of the last run of its runbook that has failed or succeeded.
+  private func standingFailures(before run: RunDescription, ofSameStarter: Bool) async throws(JournalError) -> [Notice] {
+    let query = RunQuery(limit: 10, before: run.id) {
+      $0.identity == run.identity && $0.notStarted?.isPlanned != true && (!ofSameStarter || $0.operator == run.operator)
+    }
+    for earlier in try await store.runs(query) {
+      if earlier.state == .ended(.succeeded) { return [] }
+      // An unreadable run must not silence this one.
+      guard let notices = try? await read(earlier.id, upTo: earlier.eventCount) else { continue }
+      if let failures = notices.standingFailures { return failures }
+    }
+    return []
   }
 
   /// Whether the run has been interrupted for over a minute. One that is resumed sooner needs no message.
@@ -126,6 +164,7 @@ import RunbookSystem
   func knows(_ run: String) -> Bool { runs[run] != nil }
 
   func read(_ run: String, upTo last: Int) async throws(JournalError) -> Notices {
+    used[run] = clock.now()
     if runs[run] == nil {
       let source = try await store.source(of: run)
       runs[run] = runs[run] ?? Notices(plan: source.plan, binding: source.binding)
@@ -141,10 +180,11 @@ import RunbookSystem
     return notices
   }
 
-  /// - Parameter next: nil if none of the remaining events needs a message.
+  /// - Parameter due: empty if none of the remaining events needs a message.
   private func tell(
-    _ receiver: ReceiverPosition, _ next: Notice?, _ notices: Notices
+    _ receiver: ReceiverPosition, _ due: [Notice], _ notices: Notices
   ) async throws(JournalError) {
+    let next = due.first
     var told = receiver
     told.until = Timestamp(milliseconds: 0)
     guard let notice = next, notice.time > clock.now() + -Self.patience,
@@ -184,7 +224,7 @@ import RunbookSystem
     case .responded(let response):
       // Status 500 may be about this message or about the receiver. Only the next message can tell.
       if response.status == 500, response.retryAfter == nil, age > precedence,
-        let later = notices.all.first(where: { $0.event > notice.event }),
+        let later = due.dropFirst().first,
         case .responded(let next) = await post(later, of: notices, to: address), next.isAccepted
       {
         complain(once: "\(failed) responded with status 500; the message is dropped")
@@ -202,7 +242,8 @@ import RunbookSystem
     _ notice: Notice, of notices: Notices, to address: String
   ) async -> Webhook.Outcome {
     let page = try? await InvitationStore(store, state: state).read().address
-    let link = page.map { $0 + Markup.address("run", notices.state.runID) }
+    let run = notices.state.runID
+    let link = page.map { $0 + (RunID.isValid(run) ? Markup.address("run", run) : Markup.address("schedules")) }
     let message = ChatMessage(notice, of: notices.state, link: link)
     return await blocking { Webhook(address: address).post(message) }
   }

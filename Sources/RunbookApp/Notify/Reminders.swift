@@ -54,7 +54,7 @@ import RunbookSystem
     var notice = text
     notice.repetition = count
     for (number, receiver) in (notices.state.plan.receivers ?? []).enumerated()
-    where count <= Self.most {
+    where count <= Self.most && (receiver.isForFailures != true || notice.trouble != nil) {
       let key = "\(run.id)/\(since.milliseconds)/\(number)"
       guard sending.insert(key).inserted else { continue }
       Task { [notice] in

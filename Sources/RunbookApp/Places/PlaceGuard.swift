@@ -105,10 +105,10 @@ struct PlaceGuard: Transport {
       transport, to: destination, name: "visit-\(clock.now().milliseconds)-\(getpid())",
       clock: clock)
     do throws(TransportError) {
-      var isFound = try await RemoteState.directories(inquiry).contains { $0.path == run }
+      var isFound = try await RemoteState.hasDirectory(of: run, inquiry)
       for user in keepers where !isFound {
-        let backups = try? await RemoteState.keptFiles(of: user, inquiry)
-        isFound = backups?.contains { $0.run == run } == true
+        let backups = try? await RemoteState.keptFiles(of: user, run: run, inquiry)
+        isFound = backups?.isEmpty == false
       }
       await inquiry.close()
       return isFound

@@ -1,25 +1,41 @@
 import RunbookCore
 import RunbookEngine
 
-extension RunStore {
-  /// The runs whose last event is at least `age` milliseconds old, oldest first.
-  package func archiveCandidates(
-    olderThan age: Int, now: Timestamp
-  ) async throws(JournalError) -> [(run: RunSummary, obstacle: ArchiveObstacle?)] {
-    let all = try await runs(limit: .max)
-    let successes = all.filter { $0.state == .ended(.succeeded) }.map { ($0.identity, $0) }
-    let latest = Dictionary(successes) { $0.lastEvent < $1.lastEvent ? $1 : $0 }
-    let notifying = Set(try await untold().map(\.run))
-    // An undelivered message is dropped after a day.
-    let yesterday = now + -86_400_000
+/// The runs whose last event is at least so old, and why some of them have to stay.
+package struct ArchiveCandidates: Sendable {
+  package let query: RunQuery
+  private let latestSuccesses: Set<String>
+  private let notifying: Set<String>
+  /// An undelivered message is dropped after a day.
+  private let yesterday: Timestamp
 
-    func obstacle(_ run: RunSummary) -> ArchiveObstacle? {
-      if run.owner != nil { return .owned }
-      if case .stopped(.copied) = run.state { return .copied }
-      if !run.isOver { return .unfinished }
-      if latest[run.identity]?.id == run.id { return .latestSuccess }
-      return notifying.contains(run.id) && run.lastEvent > yesterday ? .notifying : nil
+  /// - Parameter age: in milliseconds.
+  package init(in store: any RunStore, olderThan age: Int, now: Timestamp)
+    async throws(JournalError)
+  {
+    let successes = try await store.census().filter { $0.key.outcome == .succeeded }
+    var latest: Set<String> = []
+    for (identity, time) in Dictionary(
+      successes.map { ($0.identity, $1.lastEvent) }, uniquingKeysWith: max)
+    {
+      let query = RunQuery(activeSince: time) {
+        $0.identity == identity && $0.outcome == .succeeded
+      }
+      if let run = try await store.runs(query).first { latest.insert(run.id) }
     }
-    return all.reversed().filter { $0.lastEvent <= now + -age }.map { ($0, obstacle($0)) }
+    (query, latestSuccesses) = (RunQuery(idleSince: now + -age), latest)
+    (notifying, yesterday) = (Set(try await store.untold().map(\.run)), now + -86_400_000)
+  }
+
+  package func obstacle(for run: RunSummary) -> ArchiveObstacle? {
+    if run.owner != nil { return .owned }
+    if case .stopped(.copied) = run.state { return .copied }
+    if !run.isOver { return .unfinished }
+    if latestSuccesses.contains(run.id) { return .latestSuccess }
+    return notifying.contains(run.id) && run.lastEvent > yesterday ? .notifying : nil
+  }
+
+  package func isMovable(_ run: RunSummary) -> Bool {
+    query.matches(run) && obstacle(for: run) == nil
   }
 }

@@ -21,10 +21,13 @@ import RunbookReport
     _ identity: RunIdentity, in store: any RunStore, but run: String? = nil
   ) async -> EarlierRuns {
     var result = EarlierRuns()
-    guard let all = try? await store.runs(limit: 1000) else { return result }
-    let own = all.filter { $0.identity == identity && $0.notStarted == nil && $0.id != run }
-    result.last = own.first
-    if let last = own.first, !last.isOver, let state = try? await store.state(of: last.id) {
+    func newest(where isWanted: @escaping @Sendable (RunKind) -> Bool) async -> RunSummary? {
+      let query = RunQuery(limit: 2) { $0.identity == identity && $0.hasStarted && isWanted($0) }
+      return try? await store.runs(query).first { $0.id != run }
+    }
+    let latest = await newest { _ in true }
+    result.last = latest
+    if let last = latest, !last.isOver, let state = try? await store.state(of: last.id) {
       if last.state == .ended(.failed),
         state.isDeadEnd || state.isFinishedDiagnosis || isRefusal(state)
       {
@@ -33,12 +36,19 @@ import RunbookReport
       if last.owner == nil { result.halfDone = HalfDone(state) }
       result.busyMachineCount = Set(state.inFlight.map { state.attempts[$0]?.task.host }).count
     }
-    let model = own.first { $0.state == .ended(.succeeded) } ?? own.first
+    let model =
+      latest?.state == .ended(.succeeded)
+      ? latest : await newest { $0.outcome == .succeeded } ?? latest
     guard let model, model.eventCount <= mostEvents else { return result }
     var lengths = StepLengths()
     _ = try? await store.forEachFact(of: model.id) { lengths.take($0.fact) }
     result.lengths = lengths.longest
     return result
+  }
+
+  /// What whoever starts another run by hand must know.
+  package var warning: String? {
+    last.flatMap { run in halfDone.map { "Run \(run.id) \($0.text)." } }
   }
 
   /// It has changed nothing, and has itself asked for a new run.

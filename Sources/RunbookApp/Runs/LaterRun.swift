@@ -2,12 +2,17 @@ import Glibc
 import RunbookCore
 import RunbookEngine
 import RunbookReport
+import RunbookStore
+import RunbookSystem
 
-/// A run that may have built on an older one: it has made changes since, under the same lock or to the same files.
+/// A run that may have built on an older one: it has made changes since, under the same lock, to the same files, or with
+/// the commands of the same runbook.
 package struct LaterRun: Sendable {
   package let summary: RunSummary
   package let locks: [String]
   package let files: [String]
+  /// It is a run of the same runbook, and has run commands on the same hosts.
+  var isRepetition: Bool = false
   /// The state that has the run now. This one can neither undo it, nor see that it was undone.
   var copiedTo: String?
 
@@ -18,15 +23,15 @@ package struct LaterRun: Sendable {
   )
     async throws(JournalError) -> [LaterRun]
   {
-    let own = Changes(of: old)
+    let own = RunChanges(of: old)
     guard old.hasSomethingToUndo || !old.barrier().isEmpty, let first = own.first else { return [] }
     // Consent to resume or rewind the run is no consent to roll it back.
     let isUnderway = forRewind ? old.corrections.rewind != nil : old.rollbacks[Instance("")] != nil
     let overridden = isUnderway ? old.laterRunsConsent.toUndo : nil
-    return try await all(meeting: own, of: old, for: isPreview ? .preview : .rollback, in: store) {
-      _ in
-      max(first, overridden ?? first)
-    }
+    let since = max(first, overridden ?? first)
+    return try await all(
+      meeting: own, of: old, for: isPreview ? .preview : .rollback, in: store, from: since
+    ) { _ in since }
   }
 
   /// The runs that have acted since a stopped one began, and whose work it could overwrite if it went on. A one-off
@@ -39,14 +44,14 @@ package struct LaterRun: Sendable {
     guard let started = old.startedAt,
       old.index.steps.contains(where: { $0.changesHost || $0.rollbackBlock != nil })
     else { return [] }
-    var own = Changes(of: old, withDirectories: true)
+    var own = RunChanges(of: old, withDirectories: true)
     own.addPlannedFiles(of: old)
     let consent = old.laterRunsConsent
     let passed: [Timestamp?] = [
       consent.leftQueueAt, old.plan.yields ? own.first : nil, anew ? nil : consent.toGoOn,
     ]
     let since = passed.compactMap(\.self).max() ?? started
-    return try await all(meeting: own, of: old, for: .resume, in: store) { run in
+    return try await all(meeting: own, of: old, for: .resume, in: store, from: since) { run in
       if run.isOneOff { return nil }
       // What an older run did before this one's first change is not later work in any sense.
       return run.started > started ? since : own.first.map { max($0, since) }
@@ -55,20 +60,58 @@ package struct LaterRun: Sendable {
 
   private enum Purpose { case resume, rollback, preview }
 
-  /// - Parameter start: from when a run's work counts; nil if none of it does.
+  /// Looks in the state, and then in the archives that have runs of that time.
+  ///
+  /// - Parameter start: from when a run's work counts, at the `earliest`; nil if none of it does.
   @MainActor private static func all(
-    meeting own: Changes, of old: RunState, for purpose: Purpose, in store: any RunStore,
-    since start: (RunSummary) -> Timestamp?
+    meeting own: RunChanges, of old: RunState, for purpose: Purpose, in store: any RunStore,
+    from earliest: Timestamp, since start: (RunSummary) -> Timestamp?
   ) async throws(JournalError) -> [LaterRun] {
+    let sharesSomething = !(old.lockNamesOfPlan + old.lockNames).isEmpty || !own.files.isEmpty
+    guard sharesSomething || purpose == .resume else { return [] }
+    let query = RunQuery(activeSince: earliest) { [name = old.identity.name] in
+      $0.hasStarted && (sharesSomething || $0.identity.name == name)
+    }
+    guard
+      var found = try await some(
+        query, meeting: own, of: old, for: purpose, in: store, since: start)
+    else { return [] }
+    for directory in try await store.archiveDirectories(activeSince: earliest)
+    where found.count < Limits.laterRuns {
+      do throws(JournalError) {
+        let archive = try await DatabaseStore.open(at: directory)
+        let archived = try await some(
+          query, meeting: own, of: old, for: purpose, in: archive, since: start)
+        // One that was copied back has been found already.
+        for var run in archived ?? []
+        where !found.contains(where: { $0.summary.id == run.summary.id }) {
+          guard run.copiedTo == nil else { continue }
+          run.copiedTo = directory
+          found.append(run)
+        }
+      } catch {
+        Output.error.write(
+          "warning: the archive \(Printable.text(directory)) can't be read, so later runs in it are not considered\n"
+        )
+      }
+    }
+    return found
+  }
+
+  /// Nil if a run holds one of the locks now.
+  @MainActor private static func some(
+    _ query: RunQuery, meeting own: RunChanges, of old: RunState, for purpose: Purpose,
+    in store: any RunStore, since start: (RunSummary) -> Timestamp?
+  ) async throws(JournalError) -> [LaterRun]? {
     let locks = Set(old.lockNamesOfPlan + old.lockNames)
-    guard !locks.isEmpty || !own.files.isEmpty else { return [] }
     let ownHostLocks = hostLocks(of: old).mapValues { Whereabouts.Index(of: $0) }
     let ownPlaces = Whereabouts.Index(own.files.keys)
     let ownHosts = Whereabouts.Index(of: old.binding.hosts + (old.binding.outside ?? []))
+    let ownTargets = Whereabouts.Index(of: old.binding.hosts)
     var found: [LaterRun] = []
-    for run in try await store.runs(limit: Int(Int32.max)) where run.id != old.runID {
-      guard let since = start(run), run.lastEvent >= since else { continue }
-      if found.count == Limits.laterRuns { break }
+    var runs = try await RunCursor(query, in: store)
+    while found.count < Limits.laterRuns, let run = try await runs.next() {
+      guard run.id != old.runID, let since = start(run), run.lastEvent >= since else { continue }
       guard !run.needsNewerVersion else {
         if run.identity == old.identity {
           found.append(
@@ -78,9 +121,9 @@ package struct LaterRun: Sendable {
       }
       let state = try await store.state(of: run.id)
       if purpose != .preview, state.outcome == nil, !locks.isDisjoint(with: state.lockNames) {
-        return []
+        return nil
       }
-      let changes = Changes(of: state, since: since, withDirectories: own.hasDirectories)
+      let changes = RunChanges(of: state, since: since, withDirectories: own.hasDirectories)
       let files = changes.files.flatMap { place, paths -> [String] in
         let ownPaths: [String] = ownPlaces.matches(of: place).flatMap { own.files[$0] ?? [] }
         return paths.filter { path in ownPaths.contains { overlap($0, path) } }
@@ -106,10 +149,18 @@ package struct LaterRun: Sendable {
         : (state.lockNamesOfPlan + state.lockNames).withoutRepeats.filter(locks.contains)
           .unlessEmpty
           ?? Set(namesakes).union(onHosts.keys).sorted()
-      if !shared.isEmpty || !files.isEmpty {
+      // A runbook's locks say which of its runs depend on each other.
+      let isRepetition =
+        purpose == .resume && locks.isEmpty && run.identity.name == old.identity.name
+        && changes.commanded.contains { target in
+          target.name.flatMap(state.host(named:)).map(ownTargets.contains)
+            ?? (run.identity == old.identity && changes.hosts.isEmpty)
+        }
+      if !shared.isEmpty || !files.isEmpty || isRepetition {
         found.append(
           LaterRun(
-            summary: run, locks: shared, files: Set(files).sorted(), copiedTo: state.copiedTo))
+            summary: run, locks: shared, files: Set(files).sorted(), isRepetition: isRepetition,
+            copiedTo: state.copiedTo))
       }
     }
     return found
@@ -133,7 +184,11 @@ package struct LaterRun: Sendable {
     let copied = copiedTo.map {
       words("only its copy in \($0) can be undone", "seule sa copie dans \($0) peut être défaite")
     }
-    return [held, changed, copied].compactMap(\.self).joined(separator: "; ")
+    let repeated =
+      isRepetition
+      ? words("ran this runbook on the same hosts", "a exécuté cette procédure sur les mêmes hôtes")
+      : nil
+    return [held, changed, repeated, copied].compactMap(\.self).joined(separator: "; ")
   }
 
   /// Each is a file, a directory, or the pattern of a `stash`.
@@ -145,56 +200,6 @@ package struct LaterRun: Sendable {
         || fnmatch(whole + "/*", path, 0) == 0
     }
     return covers(one, other) || covers(other, one)
-  }
-}
-
-/// What a run has changed and not undone.
-private struct Changes {
-  /// When the first of these actions started.
-  private(set) var first: Timestamp?
-  private(set) var hosts: Set<String> = []
-  private(set) var hasLocalChanges: Bool = false
-  private(set) var files: [Whereabouts: Set<String>] = [:]
-  /// Whether the destination of a directory upload is among the paths.
-  let hasDirectories: Bool
-
-  init(
-    of state: RunState, since: Timestamp = Timestamp(milliseconds: 0), withDirectories: Bool = false
-  ) {
-    hasDirectories = withDirectories
-    for task in state.tasks.values
-    where state.hasChangedHost(task) && !task.isUndoneWell && !state.isUnchanged(task) {
-      guard let start = state.lastForwardAttempt(of: task)?.startedAt, start >= since else {
-        continue
-      }
-      first = min(first ?? start, start)
-      if let host = task.id.host { hosts.insert(host) } else { hasLocalChanges = true }
-      guard let step = state.index.step(task.id.step), step.changesFiles else { continue }
-      addFiles(of: task.id, step, in: state, isAhead: false)
-    }
-  }
-
-  /// Adds the paths of all file actions, as far as they are known yet.
-  mutating func addPlannedFiles(of state: RunState) {
-    let omitted = Set(state.binding.omitted ?? [])
-    for step in state.index.steps where step.changesFiles && !omitted.contains(step.path) {
-      let targets: [Target] = step.group.map { state.pool(of: $0).map(Target.host) } ?? [.local]
-      for target in targets {
-        addFiles(of: TaskID(step.path, on: target), step, in: state, isAhead: true)
-      }
-    }
-  }
-
-  private mutating func addFiles(of id: TaskID, _ step: Step, in state: RunState, isAhead: Bool) {
-    let templates: [Template] =
-      switch step.action {
-      case .upload(_, let path, _, _)?: [path]
-      case .uploadDirectory(_, let path, _, _)? where hasDirectories: [path]
-      case .stash(let globs, _)?: globs
-      default: [step.action?.file].compactMap(\.self)
-      }
-    files[Whereabouts(of: id.host.flatMap(state.host(named:))), default: []].formUnion(
-      templates.map { state.text($0, for: id, environment: step.environment, isAhead: isAhead) })
   }
 }
 

@@ -10,7 +10,7 @@ package enum ReplacedHosts {
   package static func among(_ hosts: [Host], of state: RunState, _ access: HostAccess) async
     -> [String]
   {
-    let run = state.description?.nameOnHosts
+    let run = state.description?.nameOnHosts ?? ""
     let transport = SessionTransport(access)
     let clock = SystemClock()
     let visit = "adopt-\(clock.now().milliseconds)-\(getpid())"
@@ -21,9 +21,9 @@ package enum ReplacedHosts {
             let inquiry = try? await HostInquiry.open(
               transport, to: .remote(host), name: visit, clock: clock)
           else { return nil }
-          let runs = try? await RemoteState.directories(inquiry)
+          let isKnown = try? await RemoteState.hasDirectory(of: run, inquiry)
           await inquiry.close()
-          return runs?.contains { $0.path == run } == false ? host.name : nil
+          return isKnown == false ? host.name : nil
         }
       }
       var names: [String] = []

@@ -23,6 +23,8 @@ import RunbookSystem
     let start: RequestedStart
     let overrides: Set<Safeguard>
     let secrets: HandedSecrets
+
+    package var identity: RunIdentity { start.identity }
   }
 
   /// What `reprise plan` has printed.
@@ -260,6 +262,13 @@ import RunbookSystem
       guard process == program.process else { throw RunControl.Refusal.stale }
       return run.id
     }
+  }
+
+  /// Runs a command of the service itself to its end. Returns what it has complained of, if it has failed.
+  func perform(_ arguments: [String], as person: String) async throws -> String? {
+    let program = try spawn(arguments + hostFlags, environment: variables(for: person, .none))
+    while !program.hasEnded { try await Task.sleep(for: .milliseconds(200)) }
+    return program.exitStatus == 0 ? nil : program.complaint
   }
 
   private func arguments(_ request: Request) -> [String] {

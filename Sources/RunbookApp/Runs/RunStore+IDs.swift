@@ -1,6 +1,5 @@
 import RunbookCore
 import RunbookEngine
-import RunbookStore
 
 extension RunStore {
   /// An id that this state has never given out.

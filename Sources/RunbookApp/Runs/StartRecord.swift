@@ -2,11 +2,16 @@ import Glibc
 import RunbookCore
 import RunbookEngine
 import RunbookLanguage
+import RunbookReport
 import RunbookSystem
 
-/// Writes a `NotStarted`. The runbook may be missing or broken; then the environment's and the site's receivers hear of it.
+/// Writes a `NotStarted`. If the runbook is missing or broken, the receivers of its last run hear of it, or else the
+/// environment's and the site's.
 package struct StartRecord {
   private var source: RunSource
+  private let isCompiled: Bool
+  private let inputs: [String: String]
+  private let environment: Environment?
 
   private static let longestReason: Int = 500
 
@@ -17,21 +22,7 @@ package struct StartRecord {
     let loaded = try? RunbookDirectory.load(runbook, in: directory)
     let file =
       (try? RunbookDirectory.find(runbook, in: directory))?.file ?? Path.join(directory, runbook)
-    let environment = ServiceConfiguration.current?.content.environment(named: name)
-    var whole =
-      loaded?.plan ?? Self.standIn(for: file)
-    whole = environment?.applied(to: whole) ?? whole
-    // Only what a receiver's address may need.
-    var plan = Plan(
-      name: whole.name, title: whole.title, origin: whole.origin, inputs: whole.inputs,
-      receivers: whole.receivers, environments: whole.environments)
-    for index in plan.environments.indices { plan.environments[index].shell = "" }
-    var binding = Binding()
-    for input in plan.inputs {
-      binding.inputs[input.name] =
-        (inputs[input.name] ?? environment?.inputs[input.name]).flatMap(input.value(of:))
-        ?? input.defaultValue
-    }
+    let plan = loaded?.plan ?? Self.standIn(for: file)
     let listed =
       RunbookDirectory(path: directory).name(of: file)
       ?? (loaded != nil || runbook.hasSuffix(".runbook") ? nil : runbook)
@@ -41,7 +32,39 @@ package struct StartRecord {
       directory: Path.absolute(Path.directory(of: plan.origin.file)),
       listedName: listed == plan.name ? nil : listed)
     description.environment = name.flatMap { ConfigurationFile.isName($0) ? $0 : nil }
-    source = RunSource(description: description, plan: plan, sources: [:], binding: binding)
+    environment = ServiceConfiguration.current?.content.environment(named: name)
+    (isCompiled, self.inputs) = (loaded != nil, inputs)
+    source = RunSource(description: description, plan: plan, sources: [:], binding: Binding())
+    takeReceivers(of: plan)
+  }
+
+  /// Keeps only what a receiver's address may need.
+  private mutating func takeReceivers(of runbook: Plan) {
+    let whole = environment?.applied(to: runbook) ?? runbook
+    source.plan = Plan(
+      name: source.plan.name, title: source.plan.title, origin: source.plan.origin,
+      inputs: whole.inputs,
+      receivers: whole.receivers, environments: whole.environments)
+    for index in whole.environments.indices { source.plan.environments[index].shell = "" }
+    source.binding = Binding()
+    for input in whole.inputs {
+      source.binding.inputs[input.name] =
+        (inputs[input.name] ?? environment?.inputs[input.name]).flatMap(input.value(of:))
+        ?? input.defaultValue
+    }
+  }
+
+  @MainActor private mutating func recallReceivers(from store: any RunStore) async {
+    let query = RunQuery(limit: 1) { [identity = source.description.identity] in
+      $0.identity == identity && $0.hasStarted
+    }
+    guard !isCompiled, let id = try? await store.runs(query).first?.id,
+      let last = try? await store.source(of: id)
+    else { return }
+    var plan = last.plan
+    // Its environment's are taken as they are now.
+    plan.receivers?.removeAll { $0.origin.file == last.description.configuration }
+    if plan.receivers?.isEmpty == false { takeReceivers(of: plan) }
   }
 
   /// An empty runbook in the place of one that does not compile.
@@ -62,33 +85,62 @@ package struct StartRecord {
   )
     async throws(JournalError) -> String
   {
-    var source = source
+    var recalled = self
+    await recalled.recallReceivers(from: store)
+    var source = recalled.source(of: record)
     source.description.id =
       if let key { try await key.newRunID(in: store) } else { try await store.unusedRunID() }
     source.description.startKey = key?.description
-    let reason = String(CredentialMask()(record.reason).unicodeScalars.prefix(Self.longestReason))
-    source.description.notStarted = NotStarted(record.kind, reason: reason, through: record.through)
     if try await isRepeated(source.description, in: store) { source.plan.receivers = nil }
-    let run = source.description
+    try await store.createRun(source).appendAndRelease(Self.facts(of: source.description))
+    return source.description.id
+  }
+
+  /// The messages of a record that the state can't take.
+  func notices(ofUnwritten record: NotStarted, as id: String) -> Notices {
+    var source = source(of: record)
+    source.description.id = id
+    var notices = Notices(plan: source.plan, binding: source.binding)
+    for fact in Self.facts(of: source.description) { notices.take(fact) }
+    return notices
+  }
+
+  private func source(of record: NotStarted) -> RunSource {
+    var source = source
+    let reason = String(CredentialMask()(record.reason).unicodeScalars.prefix(Self.longestReason))
+    source.description.notStarted = NotStarted(
+      record.kind, reason: reason, through: record.through, isPlanned: record.isPlanned)
+    return source
+  }
+
+  private static func facts(of run: RunDescription) -> [Fact] {
     let events: [Event] = [
       .runStarted(run),
       .ownerTook(epoch: 1, process: Int(getpid()), operator: run.operator + "@" + run.machine),
       .runEnded(.closed),
     ]
-    let (journal, now) = (try await store.createRun(source), SystemClock.wall)
-    try await journal.appendAndRelease(events.map { Fact(time: now, event: $0) })
-    return run.id
+    let now = SystemClock.wall
+    return events.map { Fact(time: now, event: $0) }
   }
 
   /// Whether its schedule was last refused for the same reason, on the same day in UTC. So a refusal that lasts is
-  /// announced once, and then daily.
+  /// announced once, and then daily. A freeze is announced once.
   @MainActor private func isRepeated(_ run: RunDescription, in store: any RunStore)
     async throws(JournalError) -> Bool
   {
     guard run.operator.hasPrefix(Schedule.personPrefix), run.notStarted?.kind == .refused,
-      let last = try await store.runs(limit: 1000).first(where: { $0.operator == run.operator })
+      let last = try await store.runs(RunQuery(limit: 1) { $0.operator == run.operator }).first
     else { return false }
     let days = [last.started, SystemClock.wall].map { $0.milliseconds / 86_400_000 }
-    return last.notStarted == run.notStarted && days[0] == days[1]
+    return last.notStarted == run.notStarted
+      && (days[0] == days[1] || run.notStarted?.isPlanned == true)
+  }
+}
+
+extension StartRecord {
+  init(_ schedule: Schedule, in directory: String) {
+    self.init(
+      schedule.identity.name, in: directory, environment: schedule.identity.environment,
+      inputs: schedule.inputs, by: schedule.person)
   }
 }

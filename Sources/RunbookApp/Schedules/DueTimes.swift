@@ -14,6 +14,7 @@ import RunbookReport
   let record: (NotStarted, StartKey) async throws -> Void
   /// Returns once the run has an owner that closes it.
   let close: (RunSummary) async throws -> Void
+  var interrupted: InterruptedRuns?
 
   /// The most due times that one record stands for.
   private static let mostMissed: Int = 10_000
@@ -37,7 +38,10 @@ import RunbookReport
       }
       let due = schedule.next(after: cursor)
       let earliest = schedule.isExternal ? deadline(of: due) : due
-      if now < earliest { return earliest }
+      if now < earliest {
+        try await interrupted?.resumeAll(of: schedule)
+        return earliest
+      }
       let key = schedule.key(for: due)
       if let id = try await key.run(in: store)?.id {
         try await book.advance(
@@ -53,7 +57,13 @@ import RunbookReport
         case .harmless: try await start(key)
         case .idle(let run): try await close(run)
         case .beingClosed: return now + 1000
-        case .holds(let reason): try await record(NotStarted(.refused, reason: reason), key)
+        case .holds(let run, let reason):
+          if try await interrupted?.isCatchingUp(run, of: schedule) == true,
+            now + 10_000 < deadline(of: due)
+          {
+            return now + 1000
+          }
+          try await record(NotStarted(.refused, reason: reason), key)
         }
       }
     }
@@ -66,10 +76,10 @@ import RunbookReport
 
   /// The due times that were missed in a row; nil if something else has started the first.
   private func missed(from first: Timestamp, now: Timestamp) async throws -> NotStarted? {
-    let runs = schedule.isExternal ? try await store.runs(limit: .max) : []
-    let starts = runs.filter { schedule.includes($0) && $0.operator != schedule.person }.map(
-      \.started
-    ).filter { $0 + Self.skew >= first }
+    let others = RunQuery(activeSince: first + -Self.skew) { [schedule] in
+      schedule.includes($0.example) && $0.operator != schedule.person
+    }
+    let starts = schedule.isExternal ? try await store.runs(others).map(\.started) : []
     var (due, all) = (first, [Timestamp]())
     while all.count < Self.mostMissed, case let end = deadline(of: due), now >= end,
       !starts.contains(where: ((due + -Self.skew)..<end).contains)

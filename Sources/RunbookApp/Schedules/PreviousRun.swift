@@ -8,10 +8,12 @@ enum PreviousRun {
   /// It has stopped without changing anything, so it is to be closed.
   case idle(RunSummary)
   case beingClosed
-  case holds(reason: String)
+  case holds(RunSummary, reason: String)
 
   /// A held schedule starts no runs, so only starts by hand can come after the one that holds it.
   private static let mostJudged: Int = 20
+  /// With those on other hosts.
+  private static let mostRead: Int = 10_000
 
   @MainActor init(of schedule: Schedule, due: Timestamp, in store: any RunStore) async throws {
     for open in try await store.openRuns() where schedule.includes(open) && !schedule.mayOverlap {
@@ -25,14 +27,14 @@ enum PreviousRun {
         case let state = try await store.state(of: run.id), state.copiedTo == nil,
         let left = HalfDone(state)
       else { continue }
-      self = .holds(reason: "run \(run.id) \(left.text): resume it, roll it back or close it")
+      self = .holds(run, reason: "run \(run.id) \(left.text): resume it, roll it back or close it")
       return
     }
   }
 
   @MainActor private init(open run: RunSummary, due: Timestamp, in store: any RunStore) async throws
   {
-    self = .holds(reason: "the previous run, \(run.id), is still open: \(run.word)")
+    self = .holds(run, reason: "the previous run, \(run.id), is still open: \(run.word)")
     if run.needsNewerVersion { return }
     let state = try await store.state(of: run.id)
     if run.owner != nil {
@@ -51,25 +53,20 @@ enum PreviousRun {
     if !isExpected, !isTried, !state.hasTouchedHosts, !mayBeActing { self = .idle(run) }
   }
 
-  /// The latest runs of its runbook on its hosts, whoever has started them. The records of refused starts may have
-  /// pushed them far down the list.
+  /// The latest runs of its runbook on its hosts, whoever has started them.
   @MainActor private static func sinceLastSuccess(of schedule: Schedule, in store: any RunStore)
     async throws -> [RunSummary]
   {
-    var found: [RunSummary] = []
-    for count in [100, Int.max] {
-      let runs = try await store.runs(limit: count)
-      found = []
-      for run in runs where run.identity == schedule.identity && run.notStarted == nil {
-        let limit = try await store.description(of: run.id)?.limit ?? []
-        let isWhole = limit.isEmpty || schedule.includes(run)
-        if isWhole && run.state == .ended(.succeeded) || found.count == mostJudged { return found }
-        // Two limits are taken to mean different hosts.
-        if isWhole || schedule.limit == nil || limit == schedule.limit?.pieces(between: ",") {
-          found.append(run)
-        }
+    let query = RunQuery(limit: mostRead) { $0.identity == schedule.identity && $0.hasStarted }
+    var (runs, found) = (try await RunCursor(query, in: store), [RunSummary]())
+    while found.count < mostJudged, let run = try await runs.next() {
+      let limit = try await store.description(of: run.id)?.limit ?? []
+      let isWhole = limit.isEmpty || schedule.includes(run)
+      if isWhole && run.state == .ended(.succeeded) { break }
+      // Two limits are taken to mean different hosts.
+      if isWhole || schedule.limit == nil || limit == schedule.limit?.pieces(between: ",") {
+        found.append(run)
       }
-      if runs.count < count { break }
     }
     return found
   }

@@ -1,4 +1,5 @@
 import RunbookCore
+import RunbookEngine
 import RunbookReport
 import RunbookSystem
 
@@ -8,8 +9,8 @@ package struct Schedule: Sendable {
   package let identity: RunIdentity
   package let cron: Cron
   package let zone: Zone
-  let inputs: [String: String]
-  let limit: String?
+  package let inputs: [String: String]
+  package let limit: String?
   package let overrides: [Safeguard]
   /// How many milliseconds late a run may start.
   let grace: Int
@@ -113,4 +114,8 @@ package struct Schedule: Sendable {
     clock.zone = { [zone] _ in zone.name }
     return clock
   }
+}
+
+extension RunKind {
+  package var isScheduled: Bool { `operator`.hasPrefix(Schedule.personPrefix) }
 }

@@ -1,6 +1,5 @@
 import RunbookCore
 import RunbookEngine
-import RunbookReport
 import RunbookSystem
 
 /// Starts the runs of the configuration's schedules, for `reprise serve`. Each schedule has a task of its own, so a slow start
@@ -14,10 +13,13 @@ import RunbookSystem
   private var wakes: [String: Timestamp] = [:]
   private var noted: [String]?
   private var busy: Set<String> = []
-  private var problems: [String: String] = [:]
+  private let interrupted: InterruptedRuns
+  private let problems: ScheduleProblems
 
-  package init(store: any RunStore, launcher: RunLauncher) {
+  package init(store: any RunStore, launcher: RunLauncher, messenger: Messenger) {
     (self.store, self.launcher) = (store, launcher)
+    interrupted = InterruptedRuns(store: store, launcher: launcher)
+    problems = ScheduleProblems(messenger: messenger, runbooks: launcher.runbooks.path)
   }
 
   package func start() {
@@ -33,8 +35,12 @@ import RunbookSystem
 
   private func look(at configuration: Configuration) async {
     let now = SystemClock.wall
-    // The health check reports a state that can't be reached.
-    guard (try? await noteChanges(of: configuration, at: now)) != nil else { return }
+    do {
+      try await noteChanges(of: configuration, at: now)
+    } catch {
+      for schedule in configuration.schedules { _ = await problems.note(error, of: schedule) }
+      return
+    }
     for schedule in configuration.schedules {
       let wait = (wakes[schedule.cursorName] ?? now).milliseconds - now.milliseconds
       // A longer one means that the clock was set back.
@@ -87,30 +93,16 @@ import RunbookSystem
     let times = DueTimes(
       schedule: schedule, store: store, start: { try await self.launcher.start(schedule, key: $0) },
       record: { [store, launcher] in
-        let start = StartRecord(
-          schedule.identity.name, in: launcher.runbooks.path,
-          environment: schedule.identity.environment, inputs: schedule.inputs,
-          by: schedule.person)
-        try await start.write($0, key: $1, to: store)
+        try await StartRecord(schedule, in: launcher.runbooks.path).write($0, key: $1, to: store)
       },
-      close: { try await self.launcher.takeOver($0, ["close"], as: schedule.person) })
+      close: { try await self.launcher.takeOver($0, ["close"], as: schedule.person) },
+      interrupted: interrupted)
     do {
       let next = try await times.settle(at: now)
-      problems[schedule.name] = nil
+      problems.clear(schedule)
       return next
     } catch {
-      let text =
-        (error as? RunLauncher.Refusal)?.reason ?? CommandError(error).sentence(withHelp: false)
-      // A single failure usually means that another server was faster.
-      guard let last = problems[schedule.name] else {
-        problems[schedule.name] = ""
-        return SystemClock.wall + 2000
-      }
-      if last != text {
-        Output.error.write("\(schedule.person) will be retried: \(Printable.text(text))\n")
-      }
-      problems[schedule.name] = text
-      return SystemClock.wall + 10_000
+      return await problems.note(error, of: schedule)
     }
   }
 }

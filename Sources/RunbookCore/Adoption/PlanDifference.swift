@@ -194,7 +194,7 @@ package struct PlanDifference: Hashable, Sendable {
           [report.path.source, report.section, report.language, report.group, summary]
             .compactMap { $0 }.joined(separator: " ")))
     }
-    return facets + (plan.receivers ?? []).map { Facet("notify", $0.address.source) }
+    return facets + (plan.receivers ?? []).map { Facet("notify", ($0.isForFailures == true ? "on failure " : "") + $0.address.source) }
   }
 
   /// Reports a change in the order of the steps that both plans have.

@@ -12,8 +12,11 @@ package struct NotStarted: Codable, Hashable, Sendable {
   package let reason: String
   /// The last of the due times that were missed in a row.
   package let through: Timestamp?
+  /// A freeze has kept a schedule from starting, which is no failure.
+  package let isPlanned: Bool
 
-  package init(_ kind: Kind, reason: String, through: Timestamp? = nil) {
+  package init(_ kind: Kind, reason: String, through: Timestamp? = nil, isPlanned: Bool = false) {
+    self.isPlanned = isPlanned
     (self.kind, self.reason, self.through) = (kind, reason, through)
   }
 }

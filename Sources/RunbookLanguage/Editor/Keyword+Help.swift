@@ -38,8 +38,8 @@ extension Keyword {
       )
     case .notify:
       (
-        "notify \"URL\"",
-        "Receives a message when a run starts, needs approval, fails, stops or ends. The URL may contain a secret."
+        "notify [on failure] \"URL\"",
+        "Receives a message when a run starts, needs approval, fails, stops or ends; with `on failure`, only of failures and recoveries. The URL may contain a secret."
       )
     case .step:
       (

@@ -127,7 +127,7 @@ struct MentionFinder {
     case .report(let report):
       take(report.path)
       read(report.group)
-    case .notify(let address, _): take(address)
+    case .notify(let address, _, _): take(address)
     }
   }
 

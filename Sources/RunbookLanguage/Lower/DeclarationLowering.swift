@@ -35,7 +35,8 @@ struct DeclarationLowering: FilePass {
       case .hosts(let hosts): lower(hosts)
       case .lock(let lock): lower(lock)
       case .report(let syntax): lower(syntax)
-      case .notify(let address, let keyword): notify(address, keyword)
+      case .notify(let address, let keyword, let isForFailures):
+        notify(address, keyword, isForFailures: isForFailures)
       case .input, .shell, .shellText, .shellDirectory, .shellSetting: break
       }
     }
@@ -131,7 +132,7 @@ struct DeclarationLowering: FilePass {
   }
 
   /// `notify "URL"`: the only string that may contain secrets, since it is never shown.
-  private func notify(_ address: StringSyntax, _ keyword: SourceRange) {
+  private func notify(_ address: StringSyntax, _ keyword: SourceRange, isForFailures: Bool) {
     literalRules.checkText(address, "the address")
     let pieces = address.pieces.map { piece -> Template.Piece in
       switch piece.content {
@@ -154,7 +155,8 @@ struct DeclarationLowering: FilePass {
     }
     builder.add(
       ReceiverDeclaration(
-        address: Template(pieces), environment: scope.environment, origin: origin(keyword)))
+        address: Template(pieces), environment: scope.environment, origin: origin(keyword),
+        isForFailures: isForFailures))
   }
 
   /// Rejects a `prompt` secret: notifications are also sent by processes that have prompted nobody.

@@ -63,8 +63,11 @@ struct BlockParser: Grammar {
     case .notify:
       let keyword = current.range
       advance()
+      let isForFailures = cursor.isWord("on") && cursor.isWord("failure", cursor.peek(1))
+      if isForFailures { for _ in 0..<2 { advance() } }
       let address = stringParser.requiredString("a URL such as \"https://…\"")
-      declare(address.map { .notify($0, keyword: keyword) }, in: &block)
+      declare(
+        address.map { .notify($0, keyword: keyword, isForFailures: isForFailures) }, in: &block)
     case .hosts: declareHosts(in: &block, of: kind)
     case .step: state(stepParser.step().map { .step($0) }, in: &block)
     case .phase: state(phase().map { .phase(Shared($0)) }, in: &block)

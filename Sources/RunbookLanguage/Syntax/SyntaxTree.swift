@@ -161,7 +161,7 @@ indirect enum DeclarationSyntax: Sendable {
   case shellSetting(ShellSettingSyntax)
   case lock(LockSyntax)
   case report(ReportSyntax)
-  case notify(StringSyntax, keyword: SourceRange)
+  case notify(StringSyntax, keyword: SourceRange, isForFailures: Bool)
 
   /// Its first word.
   var keyword: SourceRange {
@@ -175,7 +175,7 @@ indirect enum DeclarationSyntax: Sendable {
     case .shellSetting(let setting): setting.keyword
     case .lock(let lock): lock.keyword
     case .report(let report): report.keyword
-    case .notify(_, let keyword): keyword
+    case .notify(_, let keyword, _): keyword
     }
   }
 }

@@ -171,7 +171,7 @@ package struct ReportDeclaration: Codable, Hashable, Sendable {
   }
 }
 
-/// `notify "URL"`
+/// `notify [on failure] "URL"`
 package struct ReceiverDeclaration: Codable, Hashable, Sendable {
   /// May refer to inputs and secrets by name.
   package var address: Template
@@ -179,10 +179,14 @@ package struct ReceiverDeclaration: Codable, Hashable, Sendable {
   /// Index of the name table for names that are not secrets.
   package var environment = 0
   package var origin: Origin
+  /// True if it wants only failures and recoveries. Otherwise nil, as in older plans.
+  package var isForFailures: Bool?
 
   package init(
-    address: Template, secrets: [SecretDeclaration] = [], environment: Int = 0, origin: Origin
+    address: Template, secrets: [SecretDeclaration] = [], environment: Int = 0, origin: Origin,
+    isForFailures: Bool = false
   ) {
+    self.isForFailures = isForFailures ? true : nil
     self.address = address
     self.secrets = secrets
     self.environment = environment

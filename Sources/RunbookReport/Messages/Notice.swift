@@ -13,6 +13,9 @@ package struct Notice: Hashable, Sendable {
   package var time: Timestamp
   /// As a chat shows it: the runbook's own result, if there is one, and then one line.
   package var text: String
+  /// For a failure, its cause: the same words if it happens again.
+  package var trouble: String?
+  var isSuccess: Bool = false
 }
 
 /// Folds the events of a run into the notifications for its receivers (`notify`).
@@ -41,7 +44,7 @@ package struct Notices: Sendable {
   package var death: Notice {
     notice(
       .stops, ReportWords(.en).status(nil, isInterrupted: true) + pending(RunSituation(state, status: .interrupted)),
-      at: state.lastEventAt ?? Timestamp(milliseconds: 0))
+      at: state.lastEventAt ?? Timestamp(milliseconds: 0), trouble: "interrupted")
   }
 
   /// Since when the run has been waiting for a person, and the message to repeat; nil if it is not waiting.
@@ -57,7 +60,9 @@ package struct Notices: Sendable {
     case (.interrupted, nil): what = ReportWords(.en).status(nil, isInterrupted: true)
     }
     let length = DurationText.elapsed(now.milliseconds - since.milliseconds)
-    return (since, notice(.reminds, "still waiting after \(length) · \(what)" + pending(RunSituation(state, status: status)), at: now))
+    let trouble = status == .interrupted ? death.trouble : state.owner.stopReason.flatMap(Self.trouble)
+    let text = "still waiting after \(length) · \(what)" + pending(RunSituation(state, status: status))
+    return (since, notice(.reminds, text, at: now, trouble: trouble))
   }
 
   package mutating func take(_ fact: Fact) {
@@ -97,7 +102,8 @@ package struct Notices: Sendable {
       if isWish {
         withdrawQuestion(fact)
       } else {
-        tell(.fails, "❌ failed, rolling back" + failure(RunSituation(asJournaled: state)), fact)
+        let situation = RunSituation(asJournaled: state)
+        tell(.fails, "❌ failed, rolling back" + failure(situation), fact, trouble: cause(situation) ?? "failed")
       }
     case .ownerLeft(let reason):
       switch reason {
@@ -106,11 +112,12 @@ package struct Notices: Sendable {
       case .detached where onlyAnswered: break
       case .detached, .inDoubt, .denied, .drifted, .hostUnreachable, .stateUnusable, .lockHeld,
         .lacking, .copied, .blackout:
-        tell(.stops, ReportWords(.en).status(nil, reason) + pending(RunSituation(asJournaled: state)), fact)
+        tell(.stops, ReportWords(.en).status(nil, reason) + pending(RunSituation(asJournaled: state)), fact, trouble: Self.trouble(reason))
       }
     case .runEnded(let outcome, let hosts):
       if let run = state.description, let record = run.notStarted {
-        return tell(.fails, ReportWords(.en).status(of: record) + " · by \(run.operator)@\(run.machine)", fact)
+        let text = ReportWords(.en).status(of: record) + " · by \(run.operator)@\(run.machine)"
+        return record.isPlanned ? tell(.waits, text, fact) : tell(.fails, text, fact, trouble: record.reason)
       }
       let hasFailed = outcome == .failed || outcome == .rollbackFailed
       let length = fact.time.milliseconds - (state.startedAt ?? fact.time).milliseconds
@@ -120,7 +127,9 @@ package struct Notices: Sendable {
         hasFailed ? .fails : .ends,
         status + Words.without(hosts) + " after " + DurationText.of(length) + (hasFailed ? failure(situation) : "")
           + (outcome == .rolledBack ? notUndone(situation.stillChanged) : "") + pending(situation)
-          + situation.notRun(ReportWords(.en)).map { " · \($0.title): \(Words.list($0.steps))" }.joined(), fact)
+          + situation.notRun(ReportWords(.en)).map { " · \($0.title): \(Words.list($0.steps))" }.joined(), fact,
+        trouble: outcome == .rollbackFailed ? "the rollback failed" : hasFailed ? cause(situation) ?? "failed" : nil)
+      all[all.count - 1].isSuccess = outcome == .succeeded
     case .taskReopened(let id, _) where state.index.step(id.step)?.question != nil, .approvalLapsed(let id):
       asked.remove(id)
       ask(id.step, fact)
@@ -195,17 +204,30 @@ package struct Notices: Sendable {
     return ": \(what): \(why)"
   }
 
-  private mutating func tell(_ kind: Notice.Kind, _ words: String, _ fact: Fact) {
-    all.append(notice(kind, words, at: fact.time))
+  /// `Docker runs (db-1)`
+  private func cause(_ situation: RunSituation) -> String? {
+    situation.failureRows(state).first.map { ReportWords(.en).headline($0).what }
   }
 
-  private func notice(_ kind: Notice.Kind, _ words: String, at time: Timestamp) -> Notice {
+  /// Nil for a stop that somebody has wanted.
+  private static func trouble(_ reason: StopReason) -> String? {
+    switch reason {
+    case .inDoubt, .drifted, .hostUnreachable, .stateUnusable, .lockHeld, .lacking: ReportWords(.en).status(nil, reason)
+    case .waitingForPerson, .queued, .answered, .rewound, .superseded, .detached, .denied, .copied, .blackout: nil
+    }
+  }
+
+  private mutating func tell(_ kind: Notice.Kind, _ words: String, _ fact: Fact, trouble: String? = nil) {
+    all.append(notice(kind, words, at: fact.time, trouble: trouble))
+  }
+
+  private func notice(_ kind: Notice.Kind, _ words: String, at time: Timestamp, trouble: String?) -> Notice {
     let text = [state.identity.heading(state.plan.title), "run \(state.runID)", words]
       .joined(separator: " · ")
     // The text may include a host's output.
     let result: [String] = kind == .begins ? [] : StatedResult(state)?.lines(ReportWords(.en)) ?? []
     return Notice(
       event: event, kind: kind, time: time,
-      text: ChatText.inert((result + [Printable.text(text)]).joined(separator: "\n")))
+      text: ChatText.inert((result + [Printable.text(text)]).joined(separator: "\n")), trouble: trouble)
   }
 }

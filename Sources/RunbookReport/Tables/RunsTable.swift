@@ -7,7 +7,7 @@ extension RunSummary {
 
   package var shown: ShownState {
     switch state {
-    case _ where notStarted != nil: .failed
+    case _ where notStarted != nil: notStarted?.isPlanned == true ? .leftOut : .failed
     case .running: isWaiting ? .waiting : .running
     case .interrupted, .stopped(.detached), .stopped(.superseded): .unwatched
     case .stopped(.queued), .stopped(.answered), .stopped(.rewound), .stopped(.lacking), .stopped(.copied): .toCome

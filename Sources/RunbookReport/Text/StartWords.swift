@@ -3,7 +3,7 @@ import RunbookCore
 /// How a run came to start, or why it did not.
 extension ReportWords {
   package func status(of record: NotStarted) -> String {
-    "❌ " + text(of: record.kind) + colon + " " + record.reason
+    (record.isPlanned ? "⏸ " : "❌ ") + text(of: record.kind) + colon + " " + record.reason
   }
 
   package func text(of kind: NotStarted.Kind) -> String {

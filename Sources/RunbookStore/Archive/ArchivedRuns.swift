@@ -1,36 +1,79 @@
 import RunbookCore
 import RunbookEngine
 
-/// The ids of the runs that a state has archived, each as a setting whose value is the archive's directory. Hosts may
-/// still keep backups under these ids, so no new run gets one.
+/// The tables `archive` and `archived`: where a state has moved its runs. Hosts may still keep backups under their ids,
+/// so no new run gets one.
 enum ArchivedRuns {
-  static func setting(of run: String) -> String { "archived run " + run }
+  private static let page: Int = 1000
 
   /// In the caller's transaction.
-  static func add(_ run: String, to directory: String, _ db: any Database) throws {
-    try DatabaseStore.set(setting(of: run), to: directory, db)
+  static func add(_ runs: [String], to directory: String, lastEvent: Int, _ db: any Database) throws
+  {
+    try db.run(
+      """
+      INSERT INTO archive (directory, last_event) VALUES (?, ?) ON CONFLICT (directory)
+      DO UPDATE SET last_event = excluded.last_event WHERE archive.last_event < excluded.last_event
+      """, directory, lastEvent)
+    for run in runs {
+      try db.run(
+        """
+        INSERT INTO archived (id, archive) VALUES (?, (SELECT number FROM archive WHERE directory = ?))
+        ON CONFLICT (id) DO UPDATE SET archive = excluded.archive
+        """, run, directory)
+    }
+  }
+
+  static func directory(of run: String, _ db: any Database) throws -> String? {
+    let sql =
+      "SELECT directory FROM archived JOIN archive ON archive.number = archived.archive WHERE id = ?"
+    let found = try db.hasTable("archived") ? db.first(sql, run) { try $0.text(0) } : nil
+    // Version 2 had a setting for each.
+    return try found ?? DatabaseStore.setting("archived run " + run, db)
   }
 
   /// Adds the runs that an earlier release has moved to this archive.
   static func addAll(of archive: DatabaseStore, in directory: String, to store: DatabaseStore)
     async throws(JournalError)
   {
-    let ids = try await archive.read { db in try db.all("SELECT id FROM run") { try $0.text(0) } }
-    let unknown = try await store.read { db in
-      try ids.filter {
-        try DatabaseStore.setting(setting(of: $0), db) == nil && RunRows.number(of: $0, db) == nil
+    var last = 0
+    while true {
+      let rows = try await archive.read { [last] db in
+        try db.all(
+          """
+          SELECT number, id, coalesce(ended, 0) FROM run JOIN summary ON summary.run = run.number
+          WHERE number > ? ORDER BY number LIMIT ?
+          """, last, page
+        ) { (number: try $0.int(0), id: try $0.text(1), ended: try $0.int(2)) }
       }
-    }
-    if unknown.isEmpty { return }
-    try await store.write { db in
-      for id in unknown { try add(id, to: directory, db) }
+      guard let next = rows.last?.number else { return }
+      last = next
+      let unknown = try await store.read { db in
+        try rows.filter { row in
+          try db.first("SELECT 1 FROM archived WHERE id = ?", row.id) { _ in true } == nil
+            && RunRows.number(of: row.id, db) == nil
+        }
+      }
+      guard let ended = unknown.map(\.ended).max() else { continue }
+      try await store.write { db in try add(unknown.map(\.id), to: directory, lastEvent: ended, db)
+      }
     }
   }
 }
 
-extension RunStore {
-  /// The archive to which this state has moved the run with this id, if any.
+extension DatabaseStore {
   package func archiveDirectory(of run: String) async throws(JournalError) -> String? {
-    try await setting(ArchivedRuns.setting(of: run))
+    try await read { db in try ArchivedRuns.directory(of: run, db) }
+  }
+
+  package func archiveDirectories(activeSince time: Timestamp) async throws(JournalError)
+    -> [String]
+  {
+    try await read { db in
+      guard try db.hasTable("archive") else { return [] }
+      return try db.all(
+        "SELECT directory FROM archive WHERE last_event >= ? ORDER BY last_event DESC",
+        time.milliseconds
+      ) { try $0.text(0) }
+    }
   }
 }

@@ -45,6 +45,7 @@ private struct DatabaseArchive: RunArchive {
   }
 
   func finish() async throws(JournalError) {
+    await target.shelve()
     try await target.thread.run { [backend = target.backend] () throws(JournalError) in
       try (backend as? SQLiteBackend).map(SQLiteSpace.init)?.emptyLog()
     }
@@ -92,7 +93,7 @@ private struct DatabaseArchive: RunArchive {
       // Debian's SQLite would write zeros for every deleted page to the log, on a disk that may be full.
       if isSQLite { try db.run("PRAGMA secure_delete = FAST") }
       try RunRemoval.remove(number, db)
-      try ArchivedRuns.add(id, to: directory, db)
+      try ArchivedRuns.add([id], to: directory, lastEvent: run.lastEvent.milliseconds, db)
       return nil
     }
   }

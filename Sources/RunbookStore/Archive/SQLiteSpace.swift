@@ -3,6 +3,19 @@ import RunbookCore
 import RunbookEngine
 
 extension DatabaseStore {
+  package func usedBytes() async throws(JournalError) -> Int {
+    try await read { db in
+      let sql =
+        db is PostgresDatabase
+        ? """
+        SELECT CAST(sum(pg_total_relation_size(oid)) AS INTEGER) FROM pg_class
+        WHERE relnamespace = CAST('reprise' AS regnamespace) AND relkind = 'r'
+        """
+        : "SELECT (page_count - freelist_count) * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
+      return try db.first(sql) { try $0.count(0) } ?? 0
+    }
+  }
+
   package func shrink() async throws(JournalError) -> Shrinkage {
     try await thread.run { [backend] () throws(JournalError) in
       try (backend as? SQLiteBackend).map(SQLiteSpace.init)?.shrink() ?? .notNeeded

@@ -17,7 +17,8 @@ extension RunDescription {
     guard let kind else { return }
     let through: Int? = try json("through")
     notStarted = try NotStarted(
-      kind, reason: json("reason"), through: through.map(Timestamp.init(milliseconds:)))
+      kind, reason: json("reason"), through: through.map(Timestamp.init(milliseconds:)),
+      isPlanned: json("planned") ?? false)
   }
 }
 
@@ -43,7 +44,8 @@ extension JSONWriter {
     fields(
       ("environment", run.environment), ("configuration", run.configuration), ("tag", run.tag),
       ("notStarted", run.notStarted?.kind.rawValue), ("reason", run.notStarted?.reason),
-      ("through", run.notStarted?.through?.milliseconds))
+      ("through", run.notStarted?.through?.milliseconds),
+      ("planned", run.notStarted?.isPlanned == true ? true : nil))
     fields(of: run.provenance)
   }
 

@@ -204,8 +204,8 @@ final class PostgresBackend: Backend {
     let all = try read { db in
       try db.all(
         """
-        SELECT run.id, head.owner FROM head JOIN run ON run.number = head.run
-        WHERE head.lease_until >= \(PostgresSQL.now)
+        SELECT (SELECT id FROM run WHERE number = head.run), owner FROM head
+        WHERE owner IS NOT NULL AND lease_until >= \(PostgresSQL.now)
         """
       ) { (try $0.text(0), try $0.text(1)) }
     }

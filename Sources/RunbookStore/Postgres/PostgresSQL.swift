@@ -41,4 +41,7 @@ enum PostgresSQL {
 
   /// The columns that only PostgreSQL adds to version 1: a run's owner, and when its lease expires.
   static let leases = "ALTER TABLE head ADD COLUMN owner TEXT, ADD COLUMN lease_until BIGINT"
+
+  /// What only PostgreSQL adds to version 3.
+  static let leaseIndex: String = "CREATE INDEX head_by_owner ON head (owner) WHERE owner IS NOT NULL"
 }

@@ -22,10 +22,15 @@ enum PostgresSchema {
       try db.run("CREATE TABLE reprise.version (number BIGINT NOT NULL)")
       try db.run("INSERT INTO reprise.version (number) VALUES (0)")
     }
+    // Other machines may log in as other members of the role that owns the tables.
+    if found > 0, let owner = try OptionalTable.quotedPostgresOwner(db) {
+      try db.run("SET LOCAL ROLE \(owner)")
+    }
     for step in Schema.steps[found...] {
       for statement in PostgresSQL.statements(step) { try db.run(statement) }
     }
     if found == 0 { try db.run(PostgresSQL.leases) }
+    if found < 3 { try db.run(PostgresSQL.leaseIndex) }
     try db.run("UPDATE version SET number = ?", Schema.version)
   }
 

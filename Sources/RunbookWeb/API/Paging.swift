@@ -36,20 +36,13 @@ struct Paging {
   }
 
   /// - Parameter items: JSON texts. Events and previews come as such, from the journal and from `reprise plan`.
-  static func page(_ items: [String], next: String?, digest: String? = nil) -> Response {
-    let rest = JSONWriter.text { $0.fields(("next", next), ("digest", digest)) }.dropFirst()
+  static func page(_ items: [String], next: String?, digest: String? = nil, warning: String? = nil)
+    -> Response
+  {
+    let rest = JSONWriter.text {
+      $0.fields(("next", next), ("digest", digest), ("warning", warning))
+    }.dropFirst()
     let text = "{\"items\":[\(items.joined(separator: ","))]\(rest == "}" ? "" : ",")\(rest)\n"
     return .content(text, type: "application/json")
-  }
-}
-
-extension [RunIndex.Run] {
-  /// The runs after the one with this id; all of them for nil.
-  @MainActor func following(_ id: String?) throws -> ArraySlice<RunIndex.Run> {
-    guard let id else { return self[...] }
-    guard let position = firstIndex(where: { $0.summary.id == id }) else {
-      throw HTTPError(.notFound, message: "`after` names no run.")
-    }
-    return self[(position + 1)...]
   }
 }

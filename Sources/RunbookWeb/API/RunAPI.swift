@@ -28,8 +28,8 @@ import RunbookSystem
   private func list(_ visit: Visit) async throws -> Response {
     let paging = try Paging(visit)
     let filter = try RunFilter(visit.query, .api, others: ["limit", "after"])
-    let rest = try await runs.index.runs(visibleTo: visit.guest).following(paging.after)
-    let found = try await filter.first(paging.limit + 1, of: rest, in: runs.index)
+    let found = try await filter.first(
+      paging.limit + 1, after: paging.after, for: visit, in: runs.index)
     let page = try await runs.index.detailed(found.prefix(paging.limit))
     return Paging.page(
       page.map { RunRow($0).json }, next: found.count > paging.limit ? page.last?.id : nil)

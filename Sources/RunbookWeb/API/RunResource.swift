@@ -8,6 +8,8 @@ import RunbookSystem
 struct RunResource: Encodable {
   private let row: RunRow
   private let details: Details
+  /// For a new run: what the one before has left half done.
+  var warning: String?
 
   /// Reads the journal, not the pages' cache: a caller expects to see its own decision.
   @MainActor init(_ id: String, in runs: RunCache, for guest: Invitations.Guest) async throws {
@@ -45,10 +47,11 @@ struct RunResource: Encodable {
       result: situation.result)
   }
 
-  /// Both parts share one object.
+  /// All parts share one object.
   func encode(to encoder: any Encoder) throws {
     try row.encode(to: encoder)
     try details.encode(to: encoder)
+    if let warning { try ["warning": warning].encode(to: encoder) }
   }
 
   private static let mostFailures: Int = 100

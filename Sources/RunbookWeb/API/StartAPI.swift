@@ -41,7 +41,9 @@ import RunbookReport
     guard statuses.map(\.rawValue).contains(done.exitStatus) else {
       throw RunLauncher.Refusal(status: done.exitStatus, reason: done.errors, misuse: asked.misuse)
     }
-    return Paging.page(done.lines.map(String.init), next: nil, digest: preview.digest?.description)
+    return Paging.page(
+      done.lines.map(String.init), next: nil, digest: preview.digest?.description,
+      warning: await runs.warning(for: asked.identity, to: visit.guest))
   }
 
   private func start(_ http: Request, _ visit: Visit) async throws -> Response {
@@ -95,7 +97,8 @@ import RunbookReport
   {
     let (id, isNew) = try await launcher.start(
       request, previewed: previewed, as: visit.guest.name, idempotencyKey: key)
-    let run = try await RunResource(id, in: runs, for: visit.guest)
+    var run = try await RunResource(id, in: runs, for: visit.guest)
+    if isNew { run.warning = await runs.warning(for: request.identity, to: visit.guest, but: id) }
     return try Response.json(run, status: isNew ? .created : .ok)
       .with(.location, Markup.address("api", "v1", "runs", id))
   }

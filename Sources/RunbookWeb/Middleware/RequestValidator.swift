@@ -25,6 +25,7 @@ struct RequestValidator: RouterMiddleware {
     context.language =
       request.cookies[Self.languageCookie].flatMap { ReportWords.Language(rawValue: $0.value) }
       ?? (request.headers[.acceptLanguage]?.hasPrefix("fr") ?? false ? .fr : .en)
+    context.zone = BrowserZone(named: request.cookies[BrowserZone.cookie]?.value)
     return try await next(request, context)
   }
 

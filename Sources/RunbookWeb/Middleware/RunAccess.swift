@@ -15,9 +15,7 @@ struct RunAccess: RouterMiddleware {
     _ request: Request, context: Visit, next: (Request, Visit) async throws -> Response
   ) async throws -> Response {
     let name = try context.parameter("run")
-    if RunID.isValid(name), let run = try await summary(of: name),
-      context.guest.sees(run)
-    {
+    if let run = try await runs.store.summary(ifAny: name), context.guest.sees(run) {
       return try await next(request, context)
     }
     guard redirects, !request.changesSomething, let run = try await latest(name, for: context.guest)
@@ -26,18 +24,10 @@ struct RunAccess: RouterMiddleware {
     return .redirect(to: Markup.address(path, query: context.query))
   }
 
-  private func summary(of id: String) async throws(JournalError) -> RunSummary? {
-    do throws(JournalError) {
-      return try await runs.store.summary(of: id)
-    } catch .noSuchRun {
-      return nil
-    }
-  }
-
   @MainActor private func latest(_ name: String, for guest: Invitations.Guest) async throws
     -> RunSummary?
   {
     if guest.rights.seesEverything { return try await runs.store.find(name) }
-    return try await runs.index.runs(visibleTo: guest).map(\.summary).latest(of: name)
+    return try await runs.store.latest(of: name, among: { guest.sees($0.example) })
   }
 }

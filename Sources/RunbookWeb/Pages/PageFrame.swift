@@ -58,6 +58,7 @@ struct PageFrame {
       <link rel="stylesheet" href="\(Markup.address("page.css"))?\(PageAssets.version)">
       <script src="\(Markup.address("page.js"))?\(PageAssets.version)" defer></script></head>
       <body data-name="\(title)" data-now="\(now.milliseconds)" data-asof="\(clock.time(now))" \
+      data-offset="\(clock.offset(now) / 60_000)" data-root="\(Markup.address())" \
       data-lost="\(lost)" data-ignored="\(ignored)"\(live)>
       <header><a class="brand" href="\(Markup.address())">Reprise</a>
       <a href="\(Markup.address())">\(words.runs)</a>\(schedules)<span class="person">\(person)</span>\(signOutControl(words))

@@ -69,7 +69,7 @@ extension Blackout {
   init(laterRuns ids: [String]) {
     self.init(
       safeguards: [.laterRuns],
-      reason: "Later runs have held this run's lock or changed its files"
+      reason: "Later runs have held this run's lock or changed the same things"
         + (ids.isEmpty ? "" : ": " + ids.joined(separator: ", ")))
   }
 

@@ -7,7 +7,10 @@ struct RunsPage {
   let open: [RunSummary]
   let hasMoreOpen: Bool
   let others: [RunSummary]
-  let hasOlder: Bool
+  /// The run after which the next page begins.
+  let older: String?
+  /// By their ids: how many earlier runs of their schedules some runs stand for.
+  let folded: [String: Int]
   let isFirst: Bool
   let filter: RunFilter
   let inputs: [String: [RunInput]]
@@ -18,6 +21,7 @@ struct RunsPage {
   let mayStart: Bool
   let words: ReportWords
   let now: Timestamp
+  let clock: ClockText
 
   var body: Markup {
     let start: Markup? =
@@ -62,7 +66,7 @@ struct RunsPage {
 
   private var pages: Markup {
     let newest: Markup? = isFirst ? nil : link(words("Newest", "Plus récentes"), [:])
-    let older: Markup? = hasOlder ? others.last.map { link(words("Older", "Plus anciennes"), ["after": $0.id]) } : nil
+    let older: Markup? = older.map { link(words("Older", "Plus anciennes"), ["after": $0]) }
     return "<nav class=\"filter\">\(newest)\(older)</nav>"
   }
 
@@ -94,13 +98,18 @@ struct RunsPage {
     let values = given.prefix(4).map { input -> Markup in "<code>\(Printable.words(of: input.assignment, width: 60))</code> " }
     let more: String = given.count > 4 ? "+\(given.count - 4)" : ""
     let details: Markup = run.notStarted.map { "\($0.reason)" } ?? "\(values)\(more)"
+    let earlier: Markup? = folded[run.id].map { count in
+      let text = words("and \(count) earlier", "et \(count) plus anciennes")
+      let state = run.shown == .failed ? "failed" : run.shown == .done ? "done" : "other"
+      return "<div class=\"details\">\(link(text, ["person": run.operator, "state": state]))</div>"
+    }
     let end = run.owner == nil ? run.ended ?? run.lastEvent : now
     let length = DurationText.of(end.milliseconds - run.started.milliseconds)
     return """
       <tr><td><a href="\(Markup.address("run", run.id))"><b>\(run.title ?? run.identity.name)</b></a>\(Markup.environment(run.environment)) \
       <span class="quiet">\(run.title == nil ? "" : run.identity.name)</span><div class="quiet details">\(details)</div></td>
-      <td>\(Markup.badge(run, words))</td>
-      <td class="time">\(ClockText.zoned.dateAndMinute(run.started))</td><td class="time">\(run.notStarted == nil ? length : "")</td><td>\(run.operator)</td>
+      <td>\(Markup.badge(run, words))\(earlier)</td>
+      <td class="time">\(clock.dateAndMinute(run.started))</td><td class="time">\(run.notStarted == nil ? length : "")</td><td>\(run.operator)</td>
       <td class="time">\(run.hostCount == 0 ? "" : "\(run.hostCount)" as String)</td><td class="id"><code>\(run.id)</code></td></tr>
       """
   }

@@ -53,12 +53,13 @@ enum StartPage {
   ///   - needs: what would have to be overridden for that.
   static func form(
     _ identity: RunIdentity, _ inputs: GuestInputs, given: [String: String], preview: RunLauncher.Preview?, refusal: String?,
-    needs: [Safeguard], mayOverride: Bool, language: ReportWords.Language
+    needs: [Safeguard], warning: String?, mayOverride: Bool, language: ReportWords.Language
   ) -> Markup {
     let (plan, words) = (inputs.plan, ReportWords(language))
     let blackout = blackout(of: identity)
     let note: Markup? = refusal.map { .alert(RefusalPage.title(language), $0) }
       ?? blackout.map { .alert(words("Not open for runs", "Fermé aux exécutions"), $0.refusal) }
+    let halfDone: Markup? = warning.map { .alert(words("The last run is half done", "La dernière exécution est à moitié faite"), $0) }
     let ofLimit: [Safeguard] = given["limit"]?.isEmpty == false ? [.skippedGuard, .shortList] : StepFields.read(given).isEmpty ? [] : [.skippedGuard]
     let ofCalendar = Safeguard.calendar.filter {
       needs.contains($0) || blackout?.safeguards.contains($0) == true || given[$0.field] == "yes"
@@ -81,7 +82,7 @@ enum StartPage {
     }
     return """
       <div class="heading"><p><a href="\(Markup.address("start"))">← \(words("All runbooks", "Toutes les procédures"))</a></p>
-      <h1>\(plan.title ?? identity.name)\(Markup.environment(identity.environment))</h1><p class="quiet">\(plan.documentation)</p></div>\(note)
+      <h1>\(plan.title ?? identity.name)\(Markup.environment(identity.environment))</h1><p class="quiet">\(plan.documentation)</p></div>\(note)\(halfDone)
       <div class="start"><form method="post" class="panel" action="\(address(of: identity, isChosen: false))">
       <input type="hidden" name="token" value="\(RunPage.token)">
       <input type="hidden" name="once" value="\(once)">

@@ -1,6 +1,7 @@
 import Hummingbird
 import RunbookApp
 import RunbookCore
+import RunbookEngine
 import RunbookReport
 import RunbookStore
 import RunbookSystem
@@ -19,10 +20,13 @@ import RunbookSystem
 
   /// The latest runs, and the open ones before those.
   private func list(_ visit: Visit) async throws -> Response {
-    let all = try await runs.index.runs(visibleTo: visit.guest).filter {
-      $0.summary.notStarted == nil
+    let sees = visit.sees
+    var listed = try await runs.index.runs(
+      RunQuery(limit: Limits.apiRuns) { $0.hasStarted && sees($0) })
+    if listed.count == Limits.apiRuns {
+      let older = RunQuery(before: listed.last?.summary.id) { !$0.isOver && sees($0) }
+      listed += try await runs.index.runs(older) { $0.summary.isOpen }
     }
-    let listed = all.prefix(Limits.apiRuns) + all.dropFirst(Limits.apiRuns).filter(\.summary.isOpen)
     return try await jsonLines(runs.index.detailed(listed).map { RunRow($0).json })
   }
 

@@ -56,7 +56,7 @@ struct EventRoutes {
         let caller = try await authenticator.caller(of: request, from: visit.peer)
         guard caller?.guest == visit.guest else { break }
         let update = PageUpdate(
-          now: now.milliseconds, asOf: ClockText.zoned.time(now),
+          now: now.milliseconds, asOf: visit.zone.clock.time(now),
           parts: changed.mapValues { visit.personalized($0).text })
         let json = String(decoding: try encoder.encode(update), as: UTF8.self)
         try await writer.write(ByteBuffer(string: "id: \(event)\ndata: \(json)\n\n"))

@@ -1,6 +1,7 @@
 import Hummingbird
 import RunbookApp
 import RunbookCore
+import RunbookEngine
 import RunbookSystem
 
 /// Metrics in the Prometheus text format.
@@ -11,31 +12,48 @@ import RunbookSystem
     routes.get("metrics") { try await scrape($1) }
   }
 
+  /// A run that stands for `count` alike, and has the latest end of them.
+  private struct Group {
+    var run: RunSummary
+    let count: Int
+  }
+
   private func scrape(_ visit: Visit) async throws -> Response {
-    let all = try await runs.index.detailed(runs.index.runs(visibleTo: visit.guest))
+    let sees = visit.sees
+    var all = try await runs.store.census().filter { $0.key.outcome != nil && sees($0.key) }.map {
+      kind, count in
+      var group = Group(run: kind.example, count: count.runs)
+      group.run.ended = count.lastEvent
+      return group
+    }
+    let open = try await runs.index.runs(RunQuery { $0.outcome == nil && sees($0) })
+    all += try await runs.index.detailed(open).map { Group(run: $0, count: 1) }
     return try await .text(
-      byPlainName(all.filter { $0.notStarted == nil }) + byIdentity(all, visit.schedules)
+      byPlainName(all.filter { $0.run.notStarted == nil }) + byIdentity(all, visit.schedules)
         + service(visit.schedules))
   }
 
   /// What has never succeeded or been refused has a 0, since no alert fires for a series that is absent.
-  private func byIdentity(_ runs: [RunSummary], _ schedules: [Schedule]) -> String {
+  private func byIdentity(_ runs: [Group], _ schedules: [Schedule]) -> String {
     var (counts, successes, notStarted, lastNotStarted) = (
       [String: Int](), [String: Int](), [String: Int](), [String: Int]()
     )
-    var groups = Dictionary(grouping: runs, by: \.identity)
+    var groups = Dictionary(grouping: runs, by: \.run.identity)
     for schedule in schedules { groups[schedule.identity, default: []] += [] }
     for (identity, runs) in groups {
       let labels = labels(of: identity)
-      for (state, same) in Dictionary(grouping: runs.filter { $0.notStarted == nil }, by: \.shown) {
-        counts[labels + "," + label("state", state.rawValue)] = same.count
+      for (state, same) in Dictionary(
+        grouping: runs.filter { $0.run.notStarted == nil }, by: \.run.shown)
+      {
+        counts[labels + "," + label("state", state.rawValue)] = count(of: same)
       }
-      successes[labels] = lastEnd(of: runs.filter { $0.state == .ended(.succeeded) })
+      successes[labels] = lastEnd(of: runs.filter { $0.run.state == .ended(.succeeded) })
       for kind in NotStarted.Kind.allCases {
         let (series, records) = (
-          labels + "," + label("reason", kind.rawValue), runs.filter { $0.notStarted?.kind == kind }
+          labels + "," + label("reason", kind.rawValue),
+          runs.filter { $0.run.notStarted?.kind == kind }
         )
-        (notStarted[series], lastNotStarted[series]) = (records.count, lastEnd(of: records))
+        (notStarted[series], lastNotStarted[series]) = (count(of: records), lastEnd(of: records))
       }
     }
     return [
@@ -60,8 +78,10 @@ import RunbookSystem
       + "# TYPE reprise_configuration_valid gauge\nreprise_configuration_valid \(isValid ? 1 : 0)\n"
   }
 
-  private func lastEnd(of runs: [RunSummary]) -> Int {
-    (runs.compactMap(\.ended).max()?.milliseconds ?? 0) / 1000
+  private func count(of runs: [Group]) -> Int { runs.reduce(0) { $0 + $1.count } }
+
+  private func lastEnd(of runs: [Group]) -> Int {
+    (runs.compactMap(\.run.ended).max()?.milliseconds ?? 0) / 1000
   }
 
   private func labels(of identity: RunIdentity) -> String {
@@ -69,12 +89,13 @@ import RunbookSystem
   }
 
   /// The series of the first release, which merge environments and directories.
-  private func byPlainName(_ runs: [RunSummary]) -> String {
+  private func byPlainName(_ groups: [Group]) -> String {
     var counts: [String: Int] = [:]
     var lastSuccess: [String: Int] = [:]
-    for run in runs {
+    for group in groups {
+      let run = group.run
       let runbook = label("runbook", run.runbook)
-      counts[runbook + "," + label("state", run.shown.rawValue), default: 0] += 1
+      counts[runbook + "," + label("state", run.shown.rawValue), default: 0] += group.count
       if run.state == .ended(.succeeded), let ended = run.ended {
         lastSuccess[runbook] = max(lastSuccess[runbook] ?? 0, ended.milliseconds / 1000)
       }

@@ -30,12 +30,30 @@ import RunbookSystem
   private func open(_ visit: Visit) async throws -> Response {
     let choices = launcher.identities(of: name(visit), for: visit.guest, role: .start)
     if visit.query["environment"] == nil, visit.query["from"] == nil,
+      visit.query["schedule"] == nil,
       choices.contains(where: { $0.environment != nil }),
       launcher.runbooks.startableNames.contains(name(visit))
     {
       return visit.page(StartPage.menu(choices, of: name(visit), visit.words), title: name(visit))
     }
+    if let name = visit.query["schedule"] {
+      return try await form(visit, given: values(of: visit.schedule(named: name), visit))
+    }
     return try await form(visit, given: earlierValues(visit))
+  }
+
+  /// For "Run now". A credential is blank, as no page shows one.
+  private func values(of schedule: Schedule, _ visit: Visit) throws -> [String: String] {
+    guard schedule.identity == identity(visit) else {
+      throw HTTPError(.notFound, message: "There is no such schedule.")
+    }
+    let plan = try launcher.inputs(of: schedule.identity, for: visit.guest).plan
+    var binding = Binding()
+    for input in plan.inputs {
+      binding.inputs[input.name] = schedule.inputs[input.name].flatMap(input.value(of:))
+    }
+    return InputFields.values(of: RunState(plan: plan, binding: binding), onlyGiven: false)
+      .merging(["limit": schedule.limit ?? ""]) { $1 }
   }
 
   /// For "Run again": the fields as the run `from` had them.
@@ -57,10 +75,11 @@ import RunbookSystem
   private func form(
     _ visit: Visit, given: [String: String], preview: RunLauncher.Preview? = nil,
     refusal: String? = nil, needs: [Safeguard] = []
-  ) throws -> Response {
+  ) async throws -> Response {
     let inputs = try launcher.inputs(of: identity(visit), for: visit.guest)
     let body = StartPage.form(
       identity(visit), inputs, given: given, preview: preview, refusal: refusal, needs: needs,
+      warning: await runs.warning(for: identity(visit), to: visit.guest),
       mayOverride: visit.guest.rights.has(.force, for: identity(visit)), language: visit.language)
     var response = visit.page(visit.personalized(body), title: inputs.plan.title ?? name(visit))
     if refusal != nil { response.status = .conflict }
@@ -82,9 +101,9 @@ import RunbookSystem
       }
       return try await start(request, visit)
     } catch let refusal as RunLauncher.Refusal where refusal.kind != .busy {
-      return try form(visit, given: visit.form, refusal: refusal.reason)
+      return try await form(visit, given: visit.form, refusal: refusal.reason)
     } catch RunControl.Refusal.blackout(let blackout) {
-      return try form(
+      return try await form(
         visit, given: visit.form, refusal: blackout.refusal, needs: blackout.safeguards)
     }
   }

@@ -1,6 +1,7 @@
 import Hummingbird
 import RunbookApp
 import RunbookCore
+import RunbookEngine
 import RunbookReport
 import RunbookSystem
 
@@ -23,6 +24,7 @@ struct Visit: ChildRequestContext {
   var form: [String: String] { parent.form }
   var body: [UInt8] { parent.body }
   var language: ReportWords.Language { parent.language }
+  var zone: BrowserZone { parent.zone }
   var words: ReportWords { ReportWords(language) }
 
   /// Those that the guest may see.
@@ -30,9 +32,21 @@ struct Visit: ChildRequestContext {
     (ServiceConfiguration.current?.content.schedules ?? []).filter { !guest.roles(on: $0).isEmpty }
   }
 
+  func schedule(named name: String) throws -> Schedule {
+    guard let schedule = schedules.first(where: { $0.name == name }) else {
+      throw HTTPError(.notFound, message: "There is no such schedule.")
+    }
+    return schedule
+  }
+
+  /// Whether the guest may see the runs of a kind.
+  var sees: @Sendable (RunKind) -> Bool {
+    { [guest] in guest.rights.seesEverything || guest.sees($0.example) }
+  }
+
   func reader(of run: RunState) -> RunPage.Reader {
     RunPage.Reader(
-      guest, of: run, language: language,
+      guest, of: run, language: language, zone: zone,
       isOffered: parent.offered?.contains(run.identity) == true)
   }
 
@@ -52,7 +66,8 @@ struct Visit: ChildRequestContext {
   ///
   /// - Parameter stream: the URL of live updates, and the last event that `body` reflects.
   func page(_ body: Markup, title: String, stream: (String, Int)? = nil) -> Response {
-    var frame = PageFrame(language: language, title: title, now: SystemClock().now(), clock: .zoned)
+    var frame = PageFrame(
+      language: language, title: title, now: SystemClock().now(), clock: zone.clock)
     frame.person = guest.name
     frame.place = Markup.address(path, query: query)
     frame.stream = stream

@@ -17,6 +17,7 @@ struct WebContext: RequestContext {
   /// The body of a request that changes something.
   var body: [UInt8] = []
   var language: ReportWords.Language = .en
+  var zone: BrowserZone = BrowserZone()
   var guest: Invitations.Guest?
   /// The runbooks that anyone can start here.
   var offered: Offering?

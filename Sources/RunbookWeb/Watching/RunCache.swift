@@ -37,4 +37,14 @@ import RunbookSystem
     try await facts.refresh()
     return facts
   }
+
+  /// What the last run of a runbook has left half done, for somebody who is about to start another.
+  func warning(for identity: RunIdentity, to guest: Invitations.Guest, but run: String? = nil) async
+    -> String?
+  {
+    let earlier = await EarlierRuns.of(identity, in: store, but: run)
+    guard let warning = earlier.warning else { return nil }
+    return earlier.last.map(guest.sees) == true
+      ? warning : "Somebody else's run has left changes half done."
+  }
 }

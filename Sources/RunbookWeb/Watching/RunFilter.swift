@@ -1,9 +1,11 @@
+import Hummingbird
 import RunbookApp
 import RunbookCore
+import RunbookEngine
 import RunbookReport
 
 /// The conditions on a list of runs. An empty one matches every run.
-struct RunFilter {
+struct RunFilter: Sendable {
   struct Problem: Error {
     let text: String
   }
@@ -53,47 +55,56 @@ struct RunFilter {
     input = parts.map { ($0[0], $0[1]) }
   }
 
-  /// The first runs that match, in their order.
-  @MainActor func first(
-    _ count: Int, of runs: some Sequence<RunIndex.Run>, in index: RunIndex
-  ) async throws -> [RunIndex.Run] {
-    let (runbook, state, person, host) = (
-      fields["runbook"], fields["state"], fields["person"], fields["host"]
-    )
-    var found: [RunIndex.Run] = []
-    for run in runs where person ?? run.summary.operator == run.summary.operator {
-      if found.count == count { break }
-      if let state, try await !isIn(state, run, index) { continue }
-      // A program that takes the newest run must not get the record of a start that did not happen.
-      if vocabulary == .api, state == nil, run.summary.notStarted != nil { continue }
-      if let environment = fields["environment"], environment != run.summary.environment {
-        continue
-      }
-      // Bookmarks of the page may have a plain name.
-      if let runbook, runbook != run.summary.identity.name,
-        vocabulary == .api || runbook != run.summary.runbook
-      {
-        continue
-      }
-      if let host, try await !index.binding(of: run).hosts.contains(host) { continue }
-      if let input {
-        guard try await index.binding(of: run).inputs[input.name]?.inputText == input.value,
-          try await index.shows(input.name, of: run)
-        else { continue }
-      }
-      found.append(run)
-    }
-    return found
+  /// Whether it picks runs by more than their runbook and environment.
+  var isSearch: Bool { !Set(fields.keys).isSubset(of: ["runbook", "environment"]) }
+
+  /// Whether runs of this kind can match.
+  func admits(_ kind: RunKind) -> Bool {
+    let state = fields["state"]
+    // A program that takes the newest run must not get the record of a start that did not happen.
+    if vocabulary == .api, state == nil, !kind.hasStarted { return false }
+    // Bookmarks of the page may have a plain name.
+    let names = [kind.identity.name] + (vocabulary == .page ? [kind.runbook] : [])
+    return fields["person"] ?? kind.operator == kind.operator
+      && fields["environment"] ?? kind.identity.environment == kind.identity.environment
+      && fields["runbook"].map(names.contains) ?? true
+      && (kind.outcome == nil || state.map { isIn($0, kind.example) } ?? true)
   }
 
-  @MainActor private func isIn(_ state: String, _ run: RunIndex.Run, _ index: RunIndex) async throws
-    -> Bool
-  {
-    let summary = run.summary
+  /// The newest runs that match and that the guest may see.
+  ///
+  /// - Parameter after: the id of a run; only older ones are wanted.
+  @MainActor func first(
+    _ count: Int, after: String?, for visit: Visit, in index: RunIndex,
+    among isAmong: @escaping @Sendable (RunKind) -> Bool = { _ in true },
+    where isWanted: (RunSummary) -> Bool = { _ in true }
+  ) async throws -> [RunIndex.Run] {
+    if let after, try await index.store.summary(ifAny: after).map(visit.guest.sees) != true {
+      throw HTTPError(.notFound, message: "`after` names no run.")
+    }
+    let query = RunQuery(limit: count, before: after) { [sees = visit.sees] in
+      isAmong($0) && admits($0) && sees($0)
+    }
+    let host = fields["host"]
+    return try await index.runs(query, readsBindings: host != nil || input != nil) { run in
+      guard isWanted(run.summary) else { return false }
+      if let state = fields["state"] {
+        let isWaitingUnknown = state == "waiting" && run.summary.state == .running
+        guard isIn(state, isWaitingUnknown ? try await index.detailed([run])[0] : run.summary)
+        else { return false }
+      }
+      if let host, try await !index.binding(of: run).hosts.contains(host) { return false }
+      guard let input else { return true }
+      guard try await index.binding(of: run).inputs[input.name]?.inputText == input.value else {
+        return false
+      }
+      return try await index.shows(input.name, of: run)
+    }
+  }
+
+  private func isIn(_ state: String, _ summary: RunSummary) -> Bool {
     switch (state, vocabulary) {
     case ("open", _): return summary.isOpen
-    case ("waiting", _) where summary.state == .running:
-      return try await index.detailed([run])[0].isWaiting
     case ("waiting", _): return [.waiting, .inDoubt].contains(summary.shown)
     case ("failed", .page): return summary.shown == .failed
     case ("done", .page): return summary.shown == .done

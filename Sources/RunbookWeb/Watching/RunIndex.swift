@@ -2,16 +2,19 @@ import RunbookApp
 import RunbookCore
 import RunbookEngine
 
-/// The summaries of all runs, kept so that a list reads only the runs that have changed.
+/// The runs that lists have asked for, kept so that a list reads only those that have changed.
 @MainActor final class RunIndex {
   /// A run at one `RunMark`. What takes more than its summary is read when it is first needed.
   @MainActor final class Run {
+    fileprivate let mark: RunMark
     fileprivate(set) var summary: RunSummary
-    fileprivate var bound: Part<Bound> = .unread
+    fileprivate var bound: Task<Bound, any Error>?
     fileprivate var hiddenInputs: Set<String>?
     fileprivate var detailed: (of: RunSummary, is: RunSummary)?
 
-    fileprivate init(_ summary: RunSummary) { self.summary = summary }
+    fileprivate init(_ summary: RunSummary, at mark: RunMark) {
+      (self.summary, self.mark) = (summary, mark)
+    }
 
     /// A process can come or go without an event only if this holds.
     fileprivate var mayChangeSilently: Bool { summary.owner != nil || summary.ended == nil }
@@ -19,22 +22,14 @@ import RunbookEngine
 
   typealias Bound = (hosts: Set<String>, inputs: [String: Value])
 
-  fileprivate enum Part<Content: Sendable> {
-    case unread
-    case reading(Task<Content, any Error>)
-    case read(Content)
-  }
+  /// How many runs a search reads at a time. One by one, each would wait for all other work on the store.
+  private static let page: Int = 256
+  private static let mostKept: Int = 20_000
 
-  /// How many runs are read at a time. One by one, each would wait for all other work on the store.
-  private static let readAhead: Int = 200
-
-  private let store: any RunStore
-  private var byMark: [RunMark: Run] = [:]
-  private var newestFirst: [Run] = []
+  let store: any RunStore
+  private var byNumber: [Int: Run] = [:]
   /// Most runs have the same hosts as many others, and share one set.
   private var hostSets: Set<Set<String>> = []
-  private var reading: Task<Void, any Error>?
-  private var nextReading: Task<Void, any Error>?
 
   /// The state of a run whose page somebody has open.
   private let watchedState: @MainActor (_ run: String) async -> RunState?
@@ -43,20 +38,39 @@ import RunbookEngine
     (self.store, self.watchedState) = (store, watchedState)
   }
 
-  /// Newest first, and as of a moment after the call.
-  func runs(visibleTo guest: Invitations.Guest) async throws -> [Run] {
-    try await refresh()
-    return guest.rights.seesEverything ? newestFirst : newestFirst.filter { guest.sees($0.summary) }
+  /// The newest runs that match the query and pass the test, up to the query's limit.
+  ///
+  /// - Parameter readsBindings: the test asks for `binding(of:)`.
+  func runs(
+    _ query: RunQuery, readsBindings: Bool = false,
+    where isWanted: (Run) async throws -> Bool = { _ in true }
+  ) async throws -> [Run] {
+    var (part, found) = (query, [Run]())
+    var below = Int.max
+    // The test seldom rejects a run. If it does, the search goes on among all the others.
+    for limit in [query.limit, .max] {
+      part.limit = limit
+      let marks = try await store.marks(part)
+      var rest = marks.drop { $0.number >= below }
+      while !rest.isEmpty {
+        let runs = try await read(Array(rest.prefix(Self.page))).filter {
+          query.matches($0.summary)
+        }
+        if readsBindings { for run in runs { _ = reading(of: run) } }
+        for run in runs where try await isWanted(run) {
+          found.append(run)
+          if found.count == query.limit { return found }
+        }
+        rest = rest.dropFirst(Self.page)
+      }
+      guard marks.count == limit, let last = marks.last else { break }
+      below = last.number
+    }
+    return found
   }
 
   /// Every host that the run has had, and its present inputs.
-  func binding(of run: Run) async throws -> Bound {
-    try await part(\.bound, of: run) { [self] summary in
-      let bindings = try await ifReadable { try await store.bindings(of: summary.id) } ?? []
-      let hosts = hostSets.insert(Set(bindings.flatMap(\.hosts).map(\.name))).memberAfterInsert
-      return (hosts, bindings.last?.inputs ?? [:])
-    }
-  }
+  func binding(of run: Run) async throws -> Bound { try await reading(of: run).value }
 
   /// Whether the run's pages show the input. A filter that matched any other would confirm a guess.
   func shows(_ input: String, of run: Run) async throws -> Bool {
@@ -85,32 +99,21 @@ import RunbookEngine
     return summaries
   }
 
-  /// Reads a part once for all who ask, and with it that of the next runs in the list.
-  private func part<Content>(
-    _ part: ReferenceWritableKeyPath<Run, Part<Content>>, of run: Run,
-    _ read: @escaping @MainActor (RunSummary) async throws -> Content
-  ) async throws -> Content {
-    @discardableResult func start(_ run: Run) -> Task<Content, any Error> {
-      let task = Task {
-        var outcome: Part<Content> = .unread
-        defer { run[keyPath: part] = outcome }
-        let content = try await read(run.summary)
-        outcome = .read(content)
-        return content
+  /// One for all who ask.
+  private func reading(of run: Run) -> Task<Bound, any Error> {
+    if let known = run.bound { return known }
+    let task = Task { () -> Bound in
+      do {
+        let bindings = try await ifReadable { try await store.bindings(of: run.summary.id) } ?? []
+        let hosts = hostSets.insert(Set(bindings.flatMap(\.hosts).map(\.name))).memberAfterInsert
+        return (hosts, bindings.last?.inputs ?? [:])
+      } catch {
+        run.bound = nil
+        throw error
       }
-      run[keyPath: part] = .reading(task)
-      return task
     }
-    switch run[keyPath: part] {
-    case .read(let content): return content
-    case .reading(let task): return try await task.value
-    case .unread:
-      let task = start(run)
-      for next in newestFirst.drop(while: { $0 !== run }).prefix(Self.readAhead) {
-        if case .unread = next[keyPath: part] { start(next) }
-      }
-      return try await task.value
-    }
+    run.bound = task
+    return task
   }
 
   /// Nil for a run that has just been archived, or that only a newer version can read.
@@ -122,32 +125,19 @@ import RunbookEngine
     }
   }
 
-  /// All who ask during one reading share the next.
-  private func refresh() async throws {
-    if nextReading == nil {
-      nextReading = Task { [previous = reading] in
-        _ = await previous?.result
-        (reading, nextReading) = (nextReading, nil)
-        try await read()
-      }
-    }
-    try await nextReading?.value
-  }
-
-  private func read() async throws {
-    let marks = try await store.marks()
-    let outdated = marks.filter { byMark[$0]?.mayChangeSilently ?? true }
-    for (mark, summary) in zip(outdated, try await store.summaries(of: outdated)) {
-      if let known = byMark[mark], let summary {
+  private func read(_ marks: [RunMark]) async throws -> [Run] {
+    if byNumber.count > Self.mostKept { (byNumber, hostSets) = ([:], []) }
+    var runs = marks.map { mark in byNumber[mark.number].flatMap { $0.mark == mark ? $0 : nil } }
+    let outdated = marks.indices.filter { runs[$0]?.mayChangeSilently ?? true }
+    for (index, summary) in zip(outdated, try await store.summaries(of: outdated.map { marks[$0] }))
+    {
+      if let known = runs[index], let summary {
         known.summary = summary
       } else {
-        byMark[mark] = summary.map(Run.init)
+        runs[index] = summary.map { Run($0, at: marks[index]) }
+        byNumber[marks[index].number] = runs[index]
       }
     }
-    newestFirst = marks.compactMap { byMark[$0] }
-    if byMark.count > newestFirst.count + 100 {
-      let current = Set(marks)
-      byMark = byMark.filter { current.contains($0.key) }
-    }
+    return runs.compactMap(\.self)
   }
 }

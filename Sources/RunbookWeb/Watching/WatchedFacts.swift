@@ -27,6 +27,9 @@ import RunbookSystem
   private var troubled: [TaskID: Int] = [:]
   /// The `overridden by` files appear and disappear without an event.
   private var fileOverride: NoReturnOverride?
+  /// It comes and goes with the calendar and the configuration.
+  private var blackout: Blackout?
+  private var blackoutReadAt: Timestamp?
   /// Incremented on every change that may be visible.
   private var version = 0
   private var drawn: [RunPage.Reader: (version: Int, at: Timestamp, parts: [String: Markup])] = [:]
@@ -75,7 +78,7 @@ import RunbookSystem
   private func view(for reader: RunPage.Reader, hasClocks: Bool) -> RunView {
     let context = RunView.Context(
       summary: summary, decisions: decisions.all, timeline: timeline, liveProgress: liveProgress,
-      evidence: evidence, commands: commands, clock: .zoned, now: clock.now())
+      evidence: evidence, commands: commands, clock: reader.zone.clock, now: clock.now(), blackout: blackout)
     return RunView(state, context, for: reader, hasClocks: hasClocks)
   }
 
@@ -104,6 +107,7 @@ import RunbookSystem
     let override = now.owner == nil ? state.fileOverride : nil
     if now != summary || override != fileOverride { version += 1 }
     (summary, fileOverride) = (now, override)
+    await readBlackout()
     try await readLastLines(printed)
     let failed = state.tasks.values.filter { $0.hasFailed || $0.isUndoneBadly }
     let tasks = failed + state.doubts.compactMap { state.tasks[$0.task] }
@@ -114,6 +118,19 @@ import RunbookSystem
       version += 1
     }
     readAt = clock.now()
+  }
+
+  /// Every few seconds, since it may take reading inventories.
+  private func readBlackout() async {
+    var found: Blackout?
+    if summary.isResumable || summary.isWaiting {
+      if let time = blackoutReadAt, clock.now() < time + 3000 { return }
+      (found, blackoutReadAt) = (await Obstacle.closure(of: state, in: store), clock.now())
+    } else {
+      blackoutReadAt = nil
+    }
+    if found != blackout { version += 1 }
+    blackout = found
   }
 
   /// Reads the latest output of the few running actions that a page shows.

@@ -18,6 +18,10 @@ struct ArchiveCommand: Command {
       and so does the latest success of each runbook. A run is deleted only after its copy is on \
       disk and verified, so the command can be interrupted and repeated.
 
+      With --clean-hosts, the runs' directories and file backups are first removed from their \
+      hosts, which prevents their rollback. A run stays while a host has files that it set aside. \
+      It waits for an unreachable host (exit 69) until it is twice as old.
+
       The archive is a state directory, and may already hold runs. Exits with 73 if a run stays \
       because it is damaged or differs from the archive's copy.
       """)
@@ -28,8 +32,12 @@ struct ArchiveCommand: Command {
   var olderThan: String
   @Option(help: ArgumentHelp("The archive; created if it is missing.", valueName: "dir"))
   var to: String
+  @Flag(help: "Use an archive for each month of the runs' ends, such as DIR/2027-01.") var byMonth:
+    Bool = false
+  @Flag(help: "Remove what the runs have left on their hosts.") var cleanHosts: Bool = false
   @Flag(help: "Only show what would be moved.") var dryRun = false
   @Flag(help: "One JSON object per run of that age (\(Documents.json)).") var json = false
+  @OptionGroup(title: "With --clean-hosts") var hosts: HostOptions
   @OptionGroup var common: CommonOptions
 
   /// In milliseconds. A plain number counts days, as it does for `gc`.
@@ -53,21 +61,44 @@ struct ArchiveCommand: Command {
     guard !store.isStored(in: directory) else {
       throw CommandError.usage("\(to) is the state itself", help: "choose another directory")
     }
-    var runs = try await store.archiveCandidates(olderThan: age ?? 0, now: SystemClock().now())
-    var archive: (any RunArchive)?
-    let exists = TextFile.exists(Path.join(directory, "reprise.sqlite"))
-    if !dryRun, exists || runs.contains(where: { $0.obstacle == nil }) {
-      _ = try await StateLocation.openStore(directory, forNewRun: true)
-      archive = try await store.archive(in: directory)
+    let (age, now) = (age ?? 0, SystemClock().now())
+    let progress = Person.isServed ? nil : ProgressNotice()
+    defer { progress?.end() }
+    let candidates = try await ArchiveCandidates(in: store, olderThan: age, now: now)
+    let traces =
+      cleanHosts
+      ? try await ExpiredTraces(
+        removing: candidates, in: store, isDryRun: dryRun, hosts: hosts, common: common,
+        progress: progress)
+      : nil
+    var archives = Archives(of: store)
+    // An earlier release may have moved runs there that this state has no list of.
+    if !dryRun, TextFile.exists(Path.join(directory, "reprise.sqlite")) {
+      _ = try await archives.open(directory)
     }
-    for (index, (run, obstacle)) in runs.enumerated() {
-      if obstacle == nil { runs[index].obstacle = try await archive?.move(run) }
-      write(run, runs[index].obstacle)
+    var runs = try await RunCursor(candidates.query, in: store, isOldestFirst: true)
+    var (seen, moved, status) = (0, [String: Int](), traces?.status ?? .done)
+    while let run = try await runs.next() {
+      if seen.isMultiple(of: 100) { progress?.begins("archiving run \(seen + 1) of \(runs.count)") }
+      seen += 1
+      let place =
+        byMonth ? Path.join(directory, String(run.lastEvent.rfc3339.prefix(7))) : directory
+      var obstacle = candidates.obstacle(for: run)
+      if obstacle == nil {
+        obstacle = try await traces?.obstacle(for: run, isOverdue: run.lastEvent <= now + -2 * age)
+      }
+      if obstacle == nil, !dryRun { obstacle = try await archives.open(place).move(run) }
+      write(run, obstacle)
+      if obstacle == nil { moved[place, default: 0] += 1 }
+      if [.damaged, .conflict].contains(obstacle) { status = .state }
     }
-    try await archive?.finish()
-    summarize(moved: runs.count { $0.obstacle == nil }, to: directory)
-    if !dryRun { try await shrink(store) }
-    return runs.contains { [.damaged, .conflict].contains($0.obstacle) } ? .state : .done
+    try await archives.finish()
+    progress?.end()
+    if moved.isEmpty { say([Line("No runs to archive.")]) }
+    for (place, count) in moved.sorted(by: <) { summarize(moved: count, to: place) }
+    // The server has the state open.
+    if !dryRun, !Person.isServed { try await shrink(store) }
+    return status
   }
 
   @MainActor private func write(_ run: RunSummary, _ obstacle: ArchiveObstacle?) {
@@ -83,7 +114,9 @@ struct ArchiveCommand: Command {
     line.append(" \(run.id) \(run.identity)", .strong)
     line.append(
       "  " + (obstacle.map { "kept: " + reason($0, run) } ?? (dryRun ? "would move" : "moved")))
-    Output.standard.write([line].rendered(common.style))
+    // A server reads only standard error.
+    let isComplaint = Person.isServed && [.damaged, .conflict].contains(obstacle)
+    (isComplaint ? Output.error : .standard).write([line].rendered(common.style))
   }
 
   private func reason(_ obstacle: ArchiveObstacle, _ run: RunSummary) -> String {
@@ -93,18 +126,19 @@ struct ArchiveCommand: Command {
     case .owned: "another process is using it"
     case .latestSuccess: "the runbook's latest success"
     case .notifying: "a notification is still to be sent"
+    case .setAside: "it has set files aside; see `reprise stash \(run.id)`"
+    case .hostUnreachable: "one of its hosts could not be cleaned up"
     case .damaged: "it is damaged; see `reprise doctor`"
     case .conflict: "the archive has a different copy of it"
     }
   }
 
   @MainActor private func summarize(moved: Int, to directory: String) {
-    guard moved > 0 else { return say([Line("No runs to archive.")]) }
     let runs = "\(Words.count(moved, "run")) to \(directory)."
     guard !dryRun else { return say([Line("Would move \(runs)")]) }
     let there = Commands(stateFlags: ["--state", directory])
     say(Line("Moved \(runs) To list its runs:  ").ending(with: there.runs()))
-    say(Line("To clean up their hosts:  ").ending(with: there.gc()))
+    if !cleanHosts { say(Line("To clean up their hosts:  ").ending(with: there.gc())) }
   }
 
   @MainActor private func shrink(_ store: any RunStore) async throws(JournalError) {
@@ -121,5 +155,25 @@ struct ArchiveCommand: Command {
     let (output, style): (Output, Style) =
       json ? (.error, common.errorStyle) : (.standard, common.style)
     output.write(lines.rendered(style))
+  }
+}
+
+/// The archives that one command writes to. Each is created when it is first needed.
+@MainActor private struct Archives {
+  private let store: any RunStore
+  private var opened: [String: any RunArchive] = [:]
+
+  init(of store: any RunStore) { self.store = store }
+
+  mutating func open(_ directory: String) async throws -> any RunArchive {
+    if let archive = opened[directory] { return archive }
+    _ = try await StateLocation.openStore(directory, forNewRun: true)
+    let archive = try await store.archive(in: directory)
+    opened[directory] = archive
+    return archive
+  }
+
+  func finish() async throws(JournalError) {
+    for archive in opened.values { try await archive.finish() }
   }
 }

@@ -25,7 +25,7 @@ struct ResumeCommand: Command {
       A run keeps its original runbook, inventory and inputs, and its --identity, --known-hosts \
       and --transport unless you override them. Completed tasks are left alone, running actions \
       are reattached, and failed tasks are retried. If later runs have held this run's lock or \
-      changed its files, it names them and asks. Without a terminal it exits with 75.
+      changed the same things, it names them and asks. Without a terminal it exits with 75.
 
       `--adopt` shows how the edited runbook differs and asks for confirmation (`--yes` confirms \
       only that, and undoes nothing). If a finished step differs, it exits with 75 and prints two \
@@ -276,7 +276,7 @@ struct ResumeCommand: Command {
     let isRecent =
       SystemClock().now() < last.lastEvent + 24 * 3_600_000
       && (!common.location.isDatabase || last.by == Person.current.description)
-    let candidates = try await store.runs(limit: 1000).filter(\.isResumable)
+    let candidates = try await store.runs(RunQuery(limit: 1000) { !$0.isOver }).filter(\.isResumable)
     // Only a failed run can be a dead end, and finding out means reading all its events.
     if isRecent, candidates.contains(where: { $0.id == last.id }),
       last.state != .ended(.failed) && !last.isOneOff || candidates.count == 1

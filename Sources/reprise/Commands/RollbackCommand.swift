@@ -152,9 +152,9 @@ struct RollbackCommand: Command {
   @MainActor private func changedBefore(
     _ run: RunSummary, _ store: any RunStore
   ) async throws -> RunSummary? {
-    let earlier = try await store.runs(limit: 1000).filter {
-      $0.identity == run.identity && $0.notStarted == nil && $0.started < run.started && $0.owner == nil
-        && ![.ended(.rolledBack), .ended(.closed)].contains($0.state) && $0.eventCount <= 100_000
+    let query = RunQuery(limit: 100, before: run.id) { $0.identity == run.identity && ![.rolledBack, .closed].contains($0.outcome) }
+    let earlier = try await store.runs(query).filter {
+      $0.started < run.started && $0.owner == nil && $0.eventCount <= 100_000
     }
     for candidate in earlier.prefix(20) {
       let state = try await store.state(of: candidate.id)

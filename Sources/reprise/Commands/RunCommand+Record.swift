@@ -17,7 +17,9 @@ extension RunCommand {
     do {
       let store = try await common.location.openStore(forNewRun: true)
       let id = try await start.write(
-        NotStarted(.refused, reason: error.sentence(withHelp: false)), key: startKey, to: store)
+        NotStarted(
+          .refused, reason: error.sentence(withHelp: false), isPlanned: scheduled && error.isFreeze),
+        key: startKey, to: store)
       await Messenger(store, state: common.location.state, for: id) {
         Output.error.write($0 + "\n")
       }.finish(
@@ -45,5 +47,9 @@ extension RunCommand {
 extension CommandError {
   fileprivate var isHeldLock: Bool {
     if case .journal(.lockHeld) = self { true } else { false }
+  }
+
+  fileprivate var isFreeze: Bool {
+    if case .blackout(let blackout) = self { blackout.safeguards.contains(.freeze) } else { false }
   }
 }

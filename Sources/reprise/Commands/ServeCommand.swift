@@ -55,6 +55,10 @@ struct ServeCommand: ServiceCommand {
   var noLink: Bool = false
   @Option(help: ArgumentHelp("Send a reminder when a run has waited this long for a person, or never (default: 1h).", valueName: "duration"))
   var remindAfter: Period?
+  @Option(help: ArgumentHelp("Archive finished runs of this age, and remove their backups from the hosts (default: never).", valueName: "duration"))
+  var retain: Period?
+  @Option(help: ArgumentHelp("With --retain: where to keep an archive for each month.", valueName: "dir"))
+  var archiveTo: String?
   @Option(
     help: ArgumentHelp(
       "Override the declared inventory of every run started here.", valueName: "file"))
@@ -89,6 +93,9 @@ struct ServeCommand: ServiceCommand {
 
   @MainActor func serve() async throws -> ExitStatus {
     if let proxyProblem { throw CommandError.usage(proxyProblem, help: "add it, such as 10.0.0.5=X-Remote-User") }
+    if retain?.milliseconds != nil, archiveTo?.isEmpty != false || archiveTo?.contains("://") == true {
+      throw CommandError.usage("--retain needs a directory for the old runs", help: "add --archive-to DIR")
+    }
     let directory = RunbookDirectory(path: runbooks.directory)
     if let unknown = offer.first(where: { !directory.startableNames.contains(where: $0.matches) }) {
       Output.error.write("warning: --offer \(unknown) matches no runbook of `reprise list`\n")
@@ -103,6 +110,7 @@ struct ServeCommand: ServiceCommand {
     }
     let publicURL = url.flatMap(PublicURL.init)
     let store = try await common.location.openStore(forNewRun: true)
+    await store.shelve()
     let launcher = RunLauncher(
       store: store, location: common.location, runbooks: directory,
       hostFlags: hosts.flags, inventory: inventory, offered: offer)
@@ -135,7 +143,10 @@ struct ServeCommand: ServiceCommand {
     let messenger = Messenger(store, state: common.location.state) { Output.error.write($0 + "\n") }
     messenger.start(isUrgent: true)
     Reminders(store: store, messenger: messenger, after: remindAfter ?? .hour).start()
-    Timetable(store: store, launcher: launcher).start()
+    Timetable(store: store, launcher: launcher, messenger: messenger).start()
+    if let age = retain?.milliseconds, let archiveTo {
+      Retention(age: age, directory: Path.whole(archiveTo), store: store, launcher: launcher).start()
+    }
     Standby(store: store, options: hosts.flags, place: common.location.state, atMost: 64, serves: [], style: common.errorStyle)
       .continueAnswered()
     // There is nothing to clean up, so a signal may end the process at once.

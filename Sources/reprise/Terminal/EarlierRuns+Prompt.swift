@@ -11,7 +11,7 @@ extension EarlierRuns {
     line.append(last.id, .strong)
     line.append(" (\(last.word), \(ClockText.local.dateAndMinute(last.started))), ")
     line.append(last.isResumable ? "can be resumed:  " : "has not finished:  ")
-    let warning = halfDone.map { [Line("Run \(last.id) \($0.text).", .attention)] } ?? []
+    let warning = warning.map { [Line($0, .attention)] } ?? []
     return warning + line.ending(
       with: last.isResumable ? commands.resume(last.id) : commands.show(last.id))
   }

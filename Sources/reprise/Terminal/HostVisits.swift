@@ -11,7 +11,7 @@ import RunbookSystem
   let common: CommonOptions
   /// Names the temporary directory that the visit uses on each host.
   let purpose: String
-  var patience = ProgressNotice()
+  var patience: ProgressNotice? = ProgressNotice()
 
   /// Visits each host. Unreachable hosts are reported on standard error.
   ///
@@ -24,9 +24,9 @@ import RunbookSystem
     let clock = SystemClock()
     let name = "\(purpose)-\(clock.now().milliseconds)-\(getpid())"
     var status = ExitStatus.done
-    defer { patience.end() }
+    defer { patience?.end() }
     for (index, place) in places.enumerated() {
-      patience.begins("querying \(Words.host(place.target)), \(index + 1) of \(places.count)")
+      patience?.begins("querying \(Words.host(place.target)), \(index + 1) of \(places.count)")
       do throws(TransportError) {
         let host = try await HostInquiry.open(transport, to: place, name: name, clock: clock)
         do throws(TransportError) {
@@ -48,14 +48,5 @@ import RunbookSystem
     }
     await transport.shutDown()
     return status
-  }
-
-  /// This machine and the hosts of several runs. Each login appears once, with the newest run's details.
-  static func places(of bindings: [Binding]) -> [Destination] {
-    var seen: Set<String> = []
-    let all = bindings.flatMap(\.hosts).filter {
-      seen.insert($0.account).inserted
-    }
-    return [.local] + all.map(Destination.remote)
   }
 }

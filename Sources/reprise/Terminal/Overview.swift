@@ -1,5 +1,6 @@
 import RunbookApp
 import RunbookCore
+import RunbookEngine
 import RunbookReport
 import RunbookSystem
 
@@ -28,7 +29,8 @@ import RunbookSystem
     var table = TextTable()
     do {
       let store = try await StateLocation.openStore(state)
-      for run in try await store.runs(limit: 1000) where !run.isOver {
+      var runs = try await RunCursor(RunQuery(limit: 1000) { !$0.isOver }, in: store)
+      while let run = try await runs.next() {
         let row = try await store.detailed(run)
         var command = commands.resume(run.id, Commands.limit(row.limit))
         if run.owner != nil {

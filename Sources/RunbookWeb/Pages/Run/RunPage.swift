@@ -7,15 +7,16 @@ enum RunPage {
   /// What a run's page needs to know about its viewer. Viewers who are alike in this share one rendering.
   struct Reader: Hashable, Sendable {
     let language: ReportWords.Language
+    let zone: BrowserZone
     let roles: Set<Role>
     /// The open questions that they may answer.
     let answerable: Set<StepPath>
 
     init(
       _ guest: Invitations.Guest, of run: RunState, language: ReportWords.Language,
-      isOffered: Bool = true
+      zone: BrowserZone = BrowserZone(), isOffered: Bool = true
     ) {
-      self.language = language
+      (self.language, self.zone) = (language, zone)
       roles = guest.roles(on: run).subtracting(isOffered ? [] : [.start])
       answerable =
         roles.contains(.approve)
@@ -35,7 +36,7 @@ enum RunPage {
     let inputs = view.state.question == nil ? InputList(view: view).markup : ""
     return [
       "result": result(view),
-      "now": StatusBanner(view: view).markup,
+      "now": StatusBanner(view: view).markup + closure(view),
       "question": QuestionCards(view: view).markup,
       "trouble": DoubtCards(view: view).markup + FailureCards(view: view).markup
         + StillChangedCard(view: view).markup + LeftBehindCards(view: view).markup,
@@ -69,6 +70,14 @@ enum RunPage {
       <div class="columns"><div>\(sections("question", "trouble", "steps", "timeline", "results"))</div>
       <div>\(sections("actions", "said", "inputs"))</div></div>
       """
+  }
+
+  private static func closure(_ view: RunView) -> Markup {
+    guard let blackout = view.context.blackout else { return "" }
+    let title = view.words(
+      "This run can't continue now without an override",
+      "Cette exécution ne peut pas continuer sans dérogation")
+    return .alert(title, blackout.reason)
   }
 
   private static func result(_ view: RunView) -> Markup {

@@ -15,6 +15,8 @@ struct RunView {
     var commands: Commands
     var clock: ClockText
     var now: Timestamp
+    /// Why its environment would refuse to let it continue.
+    var blackout: Blackout?
   }
 
   let state: RunState

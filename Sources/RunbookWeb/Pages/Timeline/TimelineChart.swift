@@ -101,8 +101,9 @@ struct TimelineChart {
   }
 
   private var axis: Markup {
+    let clock = ClockText(offset: view.context.clock.offset)
     let times = [0, 0.25, 0.5, 0.75, 1].compactMap(scale.time).map { time -> Markup in
-      "<span>\(ClockText.local.time(time))</span>"
+      "<span>\(clock.time(time))</span>"
     }
     return "<div class=\"axis\" aria-hidden=\"true\"><div>\(times)</div></div>"
   }
