@@ -29,11 +29,12 @@ import server_work
 import tree
 import upload
 import viewers
+import year
 
 HOSTS = 30
 PLAIN, SLOW = "/bin/sh", "/bin/bash"
 CASES = ["20", "100", "slow", "busy", "job", "sudo", "upload", "limited", "far", "trips", "fleet", "tree",
-         "hosts", "rolling", "large", "memory", "viewers", "test", "help"]
+         "hosts", "rolling", "large", "memory", "viewers", "year", "test", "help"]
 GOALS = {"20": (0.7, 1.0), "100": (0.9, 0.9), "slow": (0.2, 0.2), "busy": (0.2, 0.2)}
 START_UP = 0.2
 # Start-up files that take so many seconds: one sleeps, one computes until it has used that much.
@@ -58,6 +59,8 @@ def main() -> None:
     parser.add_argument("--fleet", type=int, default=1000, help="hosts, for `fleet`")
     parser.add_argument("--tasks", type=int, default=30_000, help="for `large`")
     parser.add_argument("--stored", type=int, default=10_000, help="runs, for `viewers`")
+    parser.add_argument("--year-runs", type=int, default=105_120, help="for `year`")
+    parser.add_argument("--year-part", action="append", choices=year.PARTS, help="only this part of `year`")
     parser.add_argument("--upload-megabytes", type=int, default=500)
     parser.add_argument("--keep", metavar="DIR", help="copy the state of `large` to this new directory")
     parser.add_argument("case", nargs="*", metavar="CASE", help=" ".join(CASES))
@@ -123,6 +126,8 @@ def measure(server: loopback.Server, user: str, case: str,
         return found
     if case == "viewers":
         return viewers.measure(server, user, options.stored)
+    if case == "year":
+        return year.measure(server, user, options.year_runs, options.year_part or year.PARTS, rounds)
     if case == "memory":
         return memory(server, user, options.megabytes)
     return start_up(server.directory, rounds)
