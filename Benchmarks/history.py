@@ -52,9 +52,6 @@ class SQLite:
     def size(self) -> int:
         return os.path.getsize(f"{self.place}/reprise.sqlite")
 
-    def size_without_output(self) -> int:
-        return self.select("SELECT sum(pgsize) FROM dbstat WHERE name <> 'output'")[0][0]
-
 
 class Postgres:
     name: str = "PostgreSQL"
@@ -96,9 +93,6 @@ class Postgres:
             "SELECT sum(pg_total_relation_size(oid)) FROM pg_class"
             " WHERE relnamespace = 'reprise'::regnamespace AND relkind = 'r'"
         )[0][0]
-
-    def size_without_output(self) -> int:
-        return self.size() - self.select("SELECT pg_table_size('output')")[0][0]
 
 
 State = SQLite | Postgres

@@ -13,6 +13,7 @@ import shutil
 import signal
 import statistics
 import sys
+from collections.abc import Iterable
 
 import accounting
 import contestants
@@ -89,7 +90,7 @@ def main() -> None:
 
 
 def measure(server: loopback.Server, user: str, case: str,
-            options: argparse.Namespace) -> list[rows.Row]:
+            options: argparse.Namespace) -> Iterable[rows.Row]:
     rounds = options.rounds
     if case in ("20", "100"):
         return compare(server, user, f"{HOSTS} hosts × {case} steps", case, int(case), rounds)

@@ -3,11 +3,11 @@
 import contextlib
 import functools
 import itertools
+import json
 import os
 import pathlib
 import re
 import shutil
-import statistics
 import subprocess
 import time
 from collections.abc import Callable, Iterator
@@ -192,6 +192,13 @@ def months(new: Callable[[str], Service], each: int) -> Iterator[rows.Row]:
     yield rows.Row("year", f"{work}: inodes", now, then, f"{inodes_now / inodes_then:.2f}", "1.1")
 
 
+def printed(run: history.Model) -> int:
+    """The bytes of its actions' and probes' output, each counted once."""
+    answers = (json.loads(row[3]).get("answer", {}) for row in run.rows["event"])
+    texts = [answer.get("text", "").encode() for answer in answers]
+    return sum(map(len, texts)) + sum(row[5] for row in run.rows["output"])
+
+
 def diagnose(directory: pathlib.Path, openers: list[Opener]) -> Iterator[rows.Row]:
     if subprocess.run([LAB, "check"]).returncode != 0:
         print("not measured: `patroni/diagnose` needs the lab")
@@ -201,6 +208,7 @@ def diagnose(directory: pathlib.Path, openers: list[Opener]) -> Iterator[rows.Ro
         subprocess.run([LAB, "up"], env=lab, check=True, stdout=subprocess.DEVNULL)
         for state in (opener("diagnose") for opener in openers):
             words = [f"--inventory={lab['PATRONI_LAB']}/hosts.txt", f"--state={state.place}"]
+            words.append(f"--runbooks={HERE.parent}/runbooks")
             sizes = []
             for _ in range(16):
                 command = [LAB, "run", REPRISE, "run", "patroni/diagnose", *words]
@@ -208,16 +216,19 @@ def diagnose(directory: pathlib.Path, openers: list[Opener]) -> Iterator[rows.Ro
                     command, env=lab, cwd=directory, check=True, stdout=subprocess.DEVNULL
                 )
                 state.settle()
-                sizes.append(state.size_without_output())
-            added = statistics.mean(after - before for before, after in itertools.pairwise(sizes))
-            work = f"{state.name}: one more `patroni/diagnose`, without output"
-            yield rows.Row("year", work, f"{added / 1000:.0f} KB", goal="50 KB")
+                sizes.append(state.size())
+            added = (sizes[-1] - sizes[0]) / (len(sizes) - 1)
+            work = f"{state.name}: one more `patroni/diagnose`"
+            yield rows.Row("year", work, f"{added / 1000:.0f} KB")
+            rest = f"{(added - printed(history.Model.last(state))) / 1000:.0f} KB"
+            yield rows.Row("year", "the same, less what its commands printed", rest, goal="50 KB")
     finally:
         subprocess.run([LAB, "down"], env=lab, stdout=subprocess.DEVNULL)
 
 
-def measure(server: Server, user: str, runs: int, parts: list[str], rounds: int) -> list[rows.Row]:
-    found: list[rows.Row] = []
+def measure(
+    server: Server, user: str, runs: int, parts: list[str], rounds: int
+) -> Iterator[rows.Row]:
     with history.postgres() as socket:
         openers: list[Opener] = [
             lambda name: history.SQLite(server.directory / f"state-{name}"),
@@ -226,11 +237,10 @@ def measure(server: Server, user: str, runs: int, parts: list[str], rounds: int)
         for opener in openers:
             new = functools.partial(Service, server, user, opener)
             if "queries" in parts:
-                found += queries(new, runs, rounds)
+                yield from queries(new, runs, rounds)
             if "cleanup" in parts:
-                found += cleanup(new, runs // 10)
+                yield from cleanup(new, runs // 10)
             if "months" in parts:
-                found += months(new, runs * 30 // 365)
+                yield from months(new, runs * 30 // 365)
         if "diagnose" in parts:
-            found += diagnose(server.directory, openers)
-    return found
+            yield from diagnose(server.directory, openers)
