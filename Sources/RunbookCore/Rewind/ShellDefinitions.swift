@@ -40,7 +40,7 @@ struct ShellDefinitions {
         let piece = Piece(names, lines.prefix(count))
         if Self.function(in: line) != nil {
           hasFunctions = true
-          if Self.mayCallAnything(piece.text) { dispatchers.insert(pieces.count) }
+          if ComputedCalls.occur(in: piece.text) { dispatchers.insert(pieces.count) }
         }
         pieces.append(piece)
       }
@@ -64,7 +64,7 @@ struct ShellDefinitions {
       }
     }
     if !found.isDisjoint(with: dispatchers)
-      || hasFunctions && codes.contains(where: { $0.isShell && Self.mayCallAnything($0.text) })
+      || hasFunctions && codes.contains(where: { $0.isShell && ComputedCalls.occur(in: $0.text) })
     {
       found = Set(pieces.indices)
     }
@@ -77,16 +77,6 @@ struct ShellDefinitions {
     let replaced = pieces.filter { !kept.contains($0.text) }.flatMap(\.names)
     return replaced.flatMap { [$0, "$" + $0] }
       + (text(reachedBy: []) == other.text(reachedBy: []) ? [] : [Self.rest])
-  }
-
-  /// Whether it runs a command whose name it computes, as in `"${1}_deploy"`.
-  private static func mayCallAnything(_ code: String) -> Bool {
-    code.utf8.split { ";(|&\n".utf8.contains($0) }.contains { command in
-      let name = Substring(command).split(separator: " ").first {
-        ![")", "{", "){", "!", "if", "then", "else", "do", "while"].contains($0)
-      }
-      return name == "eval" || name?.prefix { $0 != "=" }.contains("$") == true
-    }
   }
 
   private static func exportsAll(_ line: String) -> Bool {
