@@ -312,6 +312,17 @@ class Docker(AnyEngine, Inventoried):
         self.place.reprise("rollback", "r", "--yes", status=1)
         self.assertEqual(self.sh("cat /srv/conf").strip(), "new")
 
+    def test_a_new_container_asks_about_later_edits_and_gc_finds_the_copies(self):
+        self.foreign_volume()
+        self.place.write("r", 'step a on boxes { write "/srv/conf" { content "new" } }')
+        self.place.reprise("run", "r")
+        self.recreate()
+        self.sh("echo edited >/srv/conf")
+        self.place.reprise("rollback", "r", "--yes", status=75)
+        self.place.reprise("close", "r")
+        self.place.reprise("gc")
+        self.assertEqual(self.sh("ls -A /srv; cat /srv/conf"), "conf\nedited\n")
+
     def test_an_uploaded_directory_warns_that_its_old_files_are_all_that_would_remain(self):
         def warns(*words):
             return "once the container is replaced" in self.place.reprise(*words, warnings=True)

@@ -78,6 +78,22 @@ class Retention(ConfiguredTest):
         self.assertEqual([self.clean().get(run) for run in (stashed, undone)], [None] * 2)
         self.assertEqual(self.traces(stashed) + self.traces(undone), [])
 
+    def test_a_run_that_stays_keeps_all_its_backups(self):
+        (self.place.directory / "data").mkdir()
+        (self.place.directory / "data/row").write_text("precious")
+        local = self.writing.replace(" on web", "")
+        self.place.write(
+            "both", f'{local} step a on web {{ stash "{self.place.directory}/data/*" }}'
+        )
+        stashed, _ = (self.run_it("both", "--input=v=1") for _ in range(2))
+        plain, _ = (self.run_it("work", "--input=v=2") for _ in range(2))
+        words = ("--older-than=0", "--to=conf/archive", "--by-month", "--clean-hosts")
+        self.place.reprise("archive", *words, status=73)
+        self.place.reprise("rollback", plain, "--yes")
+        self.assertEqual(self.clean()[stashed], "setAside")
+        self.place.reprise("rollback", stashed, "--yes")
+        self.assertEqual(self.conf.read_text(), "first\n")
+
     def test_a_run_waits_for_its_host_but_not_for_ever(self):
         old, _ = (self.run_it("work", f"--input=v={version}") for version in (1, 2))
         self.host.signal(9)

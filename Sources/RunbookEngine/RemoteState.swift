@@ -94,6 +94,11 @@ package enum RemoteState {
     return Page(items: Array(files.prefix(complete ?? files.count)), next: next)
   }
 
+  /// In a container, lets the listing find the copies of backups that have outlived their records.
+  package static func noteSpares(of user: String?, _ host: HostInquiry) async throws(TransportError) {
+    if host.isContainer { _ = try await ask(host, "spares", ActionScript.left("reprise_note_spares"), [:], as: user) }
+  }
+
   /// The backups of one run, by its `nameOnHosts`.
   package static func keptFiles(of user: String?, run: String, _ host: HostInquiry) async throws(TransportError) -> [KeptFile] {
     var (files, next): ([KeptFile], String?) = ([], run + "/")

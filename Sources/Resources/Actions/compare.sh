@@ -137,8 +137,23 @@ reprise_compare_file() {
     reprise_compare_record
     _number=$((_number + 1))
   done
+  if [ "$_number" -eq 1 ] && [ -n "${_is_due-}" ] && [ -n "${reprise_in_container-}" ]; then reprise_compare_spare; fi
   reprise_find_kept "$reprise_path"
   reprise_compare_record
+}
+
+# In a replaced container, only the content counts: its entrypoint may have changed the owner.
+reprise_compare_spare() {
+  reprise_target
+  reprise_name_spare
+  [ -f "$_parent/$_spare_name.left" ] && read -r _left _ < "$_parent/$_spare_name.left" || return 0
+  reprise_read_state "$_parent/$_spare_name"
+  _was=$_state
+  reprise_read_state "$_file"
+  case ${_state%% *} in "$_left" | "${_was%% *}") return 0 ;; esac
+  if reprise_is_of_run Y "$_file"; then return 0; fi
+  echo "$_path was changed"
+  exit 1
 }
 
 # Before a rollback starts, while the later steps are not undone yet.

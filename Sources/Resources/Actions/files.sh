@@ -521,7 +521,8 @@ reprise_warn_of_backup() {
 # Removes the copy of the backup $1 that lies beside its file (history.sh).
 reprise_drop_spare() {
   [ -f "$1/spare" ] || return 0
-  rm -f -- "$(cat -- "$1/spare")" 2> /dev/null || :
+  _spare=$(cat -- "$1/spare")
+  rm -f -- "$_spare" "${_spare%.absent}.left" 2> /dev/null || :
   rm -f -- "$1/spare"
 }
 

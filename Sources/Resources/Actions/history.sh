@@ -136,7 +136,8 @@ reprise_complete_record() {
   printf '%s\n' "$_path" > "$_kept/path"
 }
 
-# Sets _spare_name to the name of the task's copy of the old file. `.absent` is added if there was no file.
+# Sets _spare_name to the name of the task's copy of the old file. `.absent` is added if there was no file, and `.left`
+# for a note of the state in which the task has left it.
 reprise_name_spare() {
   _spare_name=.reprise-$reprise_run${reprise_tag-}-$reprise_key
   if [ "${#_name}" -le 40 ]; then _spare_name=$_spare_name.$_name; fi
@@ -146,19 +147,24 @@ reprise_name_spare() {
 # From the private directory: puts a copy of the task's first backup beside a file that would outlive its record. Whoever
 # could swap that copy could swap the file itself.
 reprise_keep_spare() {
-  if [ "$_records" -gt 0 ] || ! reprise_is_kept_apart "$_kept"; then return 0; fi
+  reprise_is_kept_apart "$_kept" || return 0
   reprise_name_spare
-  if [ -n "$_before" ]; then
-    cp -a -- "$_kept/was/$_name" "./$_spare_name"
-  else
-    _spare_name=$_spare_name.absent
-    (umask 022 && : > "./$_spare_name")
+  printf '%s\n' "$_left" > "./$_spare_name.left"
+  # The checksum is as private as the file.
+  (reprise_copy_metadata "./$_name" "./$_spare_name.left")
+  set -- "./$_spare_name.left"
+  if [ "$_records" -eq 0 ] && ! reprise_any_exists "../$_spare_name" "../$_spare_name.absent"; then
+    if [ -n "$_before" ]; then
+      cp -a -- "$_kept/was/$_name" "./$_spare_name"
+    else
+      _spare_name=$_spare_name.absent
+      (umask 022 && : > "./$_spare_name")
+    fi
+    printf '%s\n' "${_directory%/}/$_spare_name" > "$_kept/spare"
+    set -- "$@" "./$_spare_name"
   fi
-  printf '%s\n' "${_directory%/}/$_spare_name" > "$_kept/spare"
-  reprise_sync "./$_spare_name" "$_kept/spare"
-  # An earlier container's copy is the older version.
-  if reprise_any_exists "../$_spare_name"; then return 0; fi
-  mv -f -- "./$_spare_name" ..
+  reprise_sync "$@"
+  mv -f -- "$@" ..
 }
 
 reprise_abandon_record() {

@@ -138,7 +138,29 @@ reprise_list_store() {
     reprise_word 1 "$(du -sk -- "$_place")"
     reprise_tell_kept "$_word" "$_place"
   done
-  if [ "$#" -eq 0 ]; then reprise_tell_kept 0 ''; fi
+  if [ "$#" -gt 0 ]; then return 0; fi
+  if [ -f "$_kept/spare" ]; then reprise_tell_kept 0 "$(cat -- "$_kept/spare")"; else reprise_tell_kept 0 ''; fi
+}
+
+# Makes a record for each copy of a backup (history.sh) whose record has gone with an earlier container.
+reprise_note_spares() {
+  reprise_list_volumes
+  printf '%s' "$_volumes" | while IFS= read -r _volume; do
+    if reprise_is_own "$_volume/.reprise-kept-$reprise_uid" && reprise_is_sheltered "$_volume"; then continue; fi
+    find "$_volume" -xdev -type f \( -name '.reprise-*.old' -o -name '.reprise-*.old.absent' \) 2> /dev/null || :
+  done | while IFS= read -r _spare; do
+    _run=${_spare##*/.reprise-}
+    _run=${_run%%.*}
+    _run=${_run%-t[0-9]*_*}
+    case $_run in '' | *[!0-9a-z-]*) continue ;; esac
+    reprise_find_store make
+    if grep -qxF -- "$_spare" "$_store/$_run"/*/spare 2> /dev/null; then continue; fi
+    reprise_digest_lines "$_spare"
+    _kept=$_store/$_run/spare-$_digest
+    reprise_make_private "$_kept"
+    printf '%s\n' "$_spare" > "$_kept/spare"
+    echo spare > "$_kept/mark"
+  done
 }
 
 reprise_tell_kept() {

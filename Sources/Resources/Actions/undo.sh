@@ -232,5 +232,5 @@ reprise_adopt_beside() {
   reprise_sync -f "$_kept"
   printf '%s\n' "$_path" > "$_kept/path"
   reprise_sync "$_kept/path" "$_kept"
-  rm -f -- "$_beside" "$_beside.absent"
+  rm -f -- "$_beside" "$_beside.absent" "$_beside.left"
 }

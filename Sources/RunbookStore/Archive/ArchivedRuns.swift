@@ -69,11 +69,17 @@ extension DatabaseStore {
     -> [String]
   {
     try await read { db in
-      guard try db.hasTable("archive") else { return [] }
-      return try db.all(
+      let older =
+        try db.hasTable("setting")
+        ? db.all("SELECT DISTINCT value FROM setting WHERE name LIKE 'archived run %'") {
+          try $0.text(0)
+        } : []
+      guard try db.hasTable("archive") else { return older }
+      let known = try db.all(
         "SELECT directory FROM archive WHERE last_event >= ? ORDER BY last_event DESC",
         time.milliseconds
       ) { try $0.text(0) }
+      return (known + older).withoutRepeats
     }
   }
 }

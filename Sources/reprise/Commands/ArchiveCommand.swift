@@ -65,28 +65,30 @@ struct ArchiveCommand: Command {
     let progress = Person.isServed ? nil : ProgressNotice()
     defer { progress?.end() }
     let candidates = try await ArchiveCandidates(in: store, olderThan: age, now: now)
-    let traces =
-      cleanHosts
-      ? try await ExpiredTraces(
-        removing: candidates, in: store, isDryRun: dryRun, hosts: hosts, common: common,
-        progress: progress)
-      : nil
+    func archive(for run: RunSummary) -> String {
+      byMonth ? Path.join(directory, String(run.lastEvent.rfc3339.prefix(7))) : directory
+    }
     var archives = Archives(of: store)
     // An earlier release may have moved runs there that this state has no list of.
     if !dryRun, TextFile.exists(Path.join(directory, "reprise.sqlite")) {
       _ = try await archives.open(directory)
     }
     var runs = try await RunCursor(candidates.query, in: store, isOldestFirst: true)
-    var (seen, moved, status) = (0, [String: Int](), traces?.status ?? .done)
+    // An archive that can't be written must not cost any run its backups.
+    var ahead = runs
+    while cleanHosts, !dryRun, let run = try await ahead.next() {
+      if candidates.isMovable(run) { _ = try await archives.open(archive(for: run)) }
+    }
+    let traces =
+      cleanHosts ? ExpiredTraces(of: candidates, in: store, overdue: now + -2 * age) : nil
+    var status = try await traces?.remove(isDryRun: dryRun, hosts, common, progress) ?? .done
+    var (seen, moved) = (0, [String: Int]())
     while let run = try await runs.next() {
       if seen.isMultiple(of: 100) { progress?.begins("archiving run \(seen + 1) of \(runs.count)") }
       seen += 1
-      let place =
-        byMonth ? Path.join(directory, String(run.lastEvent.rfc3339.prefix(7))) : directory
+      let place = archive(for: run)
       var obstacle = candidates.obstacle(for: run)
-      if obstacle == nil {
-        obstacle = try await traces?.obstacle(for: run, isOverdue: run.lastEvent <= now + -2 * age)
-      }
+      if obstacle == nil { obstacle = await traces?.obstacle(for: run) }
       if obstacle == nil, !dryRun { obstacle = try await archives.open(place).move(run) }
       write(run, obstacle)
       if obstacle == nil { moved[place, default: 0] += 1 }
@@ -121,6 +123,7 @@ struct ArchiveCommand: Command {
 
   private func reason(_ obstacle: ArchiveObstacle, _ run: RunSummary) -> String {
     switch obstacle {
+    case .unfinished where run.isOver: "it holds a schedule"
     case .unfinished: "not finished (\(run.word)); resume, roll back or close it"
     case .copied: "it continues in another state"
     case .owned: "another process is using it"

@@ -47,12 +47,10 @@ struct GcCommand: Command {
     let patience = ProgressNotice()
     let traces = try await RunTraces(
       of: RunQuery(), in: store, asksSudoPassword: hosts.askSudoPassword, progress: patience)
-    let visits = HostVisits(
-      hosts: hosts.completed(by: traces.connection ?? []), common: common, purpose: "gc", patience: patience)
     var isTold = false
-    let status = await visits.forEach(traces.places) { (place, host) throws(TransportError) in
-      let listing = HostListing(host: host, store: store)
-      var report = GcReport(host: place.host?.name, isJSON: json, isDryRun: dryRun)
+    let missed = await traces.visit(hosts, common, patience) { (place, host) throws(TransportError) in
+      let (listing, target) = (HostListing(host: host, store: store), place.destination.target)
+      var report = GcReport(host: target.name, isJSON: json, isDryRun: dryRun)
       // Also after a failure, for what has been removed by then.
       defer {
         Output.standard.write(report.lines.rendered(common.style))
@@ -60,15 +58,14 @@ struct GcCommand: Command {
       }
       try await listing.forEachPageOfDirectories { page throws(TransportError) in
         try await tidy(page, listing, &report)
-        patience.begins("\(Words.host(place.target)): \(Words.count(report.count, "item")) so far")
+        patience.begins("\(Words.host(target)): \(Words.count(report.count, "item")) so far")
       }
-      for user in traces.users.sorted(by: { ($0 ?? "") < ($1 ?? "") }) {
-        try await listing.forEachPageOfBackups(of: user, olderThan: olderThan ?? 0) { page throws(TransportError) in
-          try await tidy(page, of: user, host, &report)
-          patience.begins("\(Words.host(place.target)): \(Words.count(report.count, "item")) so far")
-        }
+      try await listing.forEachPageOfBackups(at: place, olderThan: olderThan ?? 0) { page, user throws(TransportError) in
+        try await tidy(page, of: user, host, &report)
+        patience.begins("\(Words.host(target)): \(Words.count(report.count, "item")) so far")
       }
     }
+    let status: ExitStatus = missed.isEmpty ? .done : .unreachable
     if !isTold, status == .done, !json {
       Output.standard.write("Nothing to clean up, locally or on the hosts.\n")
     }

@@ -4,74 +4,88 @@ import RunbookEngine
 import RunbookSystem
 
 /// `archive --clean-hosts`: removes the directories and backups of the runs that are about to be archived.
-@MainActor struct ExpiredTraces {
-  private(set) var status: ExitStatus = .done
+///
+/// It asks all hosts before it removes anything, so that a run which has to stay keeps all of them.
+@MainActor final class ExpiredTraces {
+  private let candidates: ArchiveCandidates
   private let store: any RunStore
-  private let traces: RunTraces
+  /// A run that has been idle since then has waited long enough for a host that may be gone for good.
+  private let overdue: Timestamp
   private var obstacles: [String: ArchiveObstacle] = [:]
   /// The logins that could not be cleaned up; nil is this machine.
   private var missed: Set<String?> = []
 
-  init(
-    removing candidates: ArchiveCandidates, in store: any RunStore, isDryRun: Bool,
-    hosts: HostOptions, common: CommonOptions, progress: ProgressNotice?
-  ) async throws(JournalError) {
+  init(of candidates: ArchiveCandidates, in store: any RunStore, overdue: Timestamp) {
+    (self.candidates, self.store, self.overdue) = (candidates, store, overdue)
+  }
+
+  func remove(
+    isDryRun: Bool, _ hosts: HostOptions, _ common: CommonOptions, _ progress: ProgressNotice?
+  )
+    async throws(JournalError) -> ExitStatus
+  {
     let traces = try await RunTraces(
       of: candidates.query, where: candidates.isMovable, in: store,
       asksSudoPassword: hosts.askSudoPassword, progress: progress)
-    (self.store, self.traces) = (store, traces)
-    if traces.count == 0 { return }
-    var (obstacles, missed) = (obstacles, Set(traces.places.map(\.host?.account)))
-    let visits = HostVisits(
-      hosts: hosts.completed(by: traces.connection ?? []), common: common, purpose: "gc",
-      patience: progress)
-    status = await visits.forEach(traces.places) { (place, host) throws(TransportError) in
-      for run in traces.stashing where obstacles[run] == nil {
-        if try await Self.hasStash(run, at: place, host, store) { obstacles[run] = .setAside }
-      }
-      let listing = HostListing(host: host, store: store)
-      for user in traces.users {
-        try await listing.forEachPageOfBackups(of: user, olderThan: 0) {
-          page throws(TransportError) in
-          for (file, run) in page where file.isSetAside { obstacles[run.id] = .setAside }
-          let expired = page.filter { candidates.isMovable($0.run) && obstacles[$0.run.id] == nil }
-          if isDryRun || expired.isEmpty { return }
-          try await RemoteState.remove(expired.map(\.file), of: user, isOver: true, host)
-        }
-      }
-      try await listing.forEachPageOfDirectories { page throws(TransportError) in
-        for case (_, let run?, true) in page { obstacles[run.id] = obstacles[run.id] ?? .owned }
-        let expired = page.filter {
-          $0.run.map { candidates.isMovable($0) && obstacles[$0.id] == nil } == true
-        }
-        if isDryRun || expired.isEmpty { return }
-        try await RemoteState.remove(expired.map(\.entry.path), host)
-      }
-      missed.remove(place.host?.account)
+    if traces.count == 0 { return .done }
+    missed = await traces.visit(hosts, common, progress, survey)
+    if !isDryRun {
+      missed.formUnion(await traces.visit(except: missed, hosts, common, progress, clean))
     }
-    (self.obstacles, self.missed) = (obstacles, missed)
+    return missed.isEmpty ? .done : .unreachable
   }
 
-  /// - Parameter isOverdue: it has waited long enough for a host that may be gone for good.
-  func obstacle(for run: RunSummary, isOverdue: Bool) async throws(JournalError) -> ArchiveObstacle?
-  {
+  func obstacle(for run: RunSummary) async -> ArchiveObstacle? {
     if let known = obstacles[run.id] { return known }
-    guard !missed.isEmpty, !isOverdue || traces.stashing.contains(run.id) else { return nil }
-    let logins: [String?] =
-      [nil] + (try await store.bindings(of: run.id)).flatMap(\.hosts).map(\.account)
+    if missed.isEmpty || run.lastEvent <= overdue { return nil }
+    guard let bindings = try? await store.bindings(of: run.id) else { return .damaged }
+    let logins: [String?] = [nil] + bindings.flatMap(\.hosts).map(\.account)
     return missed.isDisjoint(with: logins) ? nil : .hostUnreachable
   }
 
+  private func survey(_ place: RunTraces.Place, _ host: HostInquiry) async throws(TransportError) {
+    for run in place.stashing where obstacles[run] == nil {
+      if try await hasStash(run, at: place, host) { obstacles[run] = .setAside }
+    }
+    let listing = HostListing(host: host, store: store)
+    try await listing.forEachPageOfBackups(at: place, olderThan: 0) {
+      page, _ throws(TransportError) in
+      for (file, run) in page where file.isSetAside { obstacles[run.id] = .setAside }
+    }
+    for name in try await RemoteState.running(host) {
+      for id in HostListing.ids(named: name) { obstacles[id] = obstacles[id] ?? .owned }
+    }
+  }
+
+  private func clean(_ place: RunTraces.Place, _ host: HostInquiry) async throws(TransportError) {
+    let listing = HostListing(host: host, store: store)
+    try await listing.forEachPageOfBackups(at: place, olderThan: 0) {
+      page, user throws(TransportError) in
+      var expired: [RemoteState.KeptFile] = []
+      for (file, run) in page where await isLeaving(run) { expired.append(file) }
+      if !expired.isEmpty { try await RemoteState.remove(expired, of: user, isOver: true, host) }
+    }
+    try await listing.forEachPageOfDirectories { page throws(TransportError) in
+      var expired: [String] = []
+      for case (let entry, let run?, _) in page where await isLeaving(run) {
+        expired.append(entry.path)
+      }
+      if !expired.isEmpty { try await RemoteState.remove(expired, host) }
+    }
+  }
+
+  private func isLeaving(_ run: RunSummary) async -> Bool {
+    candidates.isMovable(run) ? await obstacle(for: run) == nil : false
+  }
+
   /// True also if the run can't be read.
-  private static func hasStash(
-    _ run: String, at place: Destination, _ host: HostInquiry, _ store: any RunStore
-  )
+  private func hasStash(_ run: String, at place: RunTraces.Place, _ host: HostInquiry)
     async throws(TransportError) -> Bool
   {
     guard let state = try? await store.state(of: run) else { return true }
-    for id in state.stashes {
-      guard let own = try? state.destination(of: id.target),
-        own.host?.account == place.host?.account
+    for id in state.keeping where state.index.step(id.step)?.isStash == true {
+      guard let own = try? state.destination(of: state.site(of: id)),
+        own.host?.account == place.account
       else { continue }
       if try await !RemoteState.stash(of: id, state, host).isEmpty { return true }
     }

@@ -29,24 +29,27 @@ import RunbookEngine
   ///
   /// - Parameter days: the age from which a backup counts as old.
   func forEachPageOfBackups(
-    of user: String?, olderThan days: Int, _ body: ([Backup]) async throws(TransportError) -> Void
+    at place: RunTraces.Place, olderThan days: Int,
+    _ body: ([Backup], _ user: String?) async throws(TransportError) -> Void
   ) async throws(TransportError) {
-    var next: String? = ""
-    while let name = next {
-      let page: RemoteState.Page<RemoteState.KeptFile>
-      do throws(TransportError) {
-        page = try await RemoteState.keptFiles(of: user, olderThan: days, after: name, host)
-      } catch {
-        // A user named in a runbook need not exist on every host.
-        guard case .unsuitable = error, user != nil, name.isEmpty else { throw error }
-        return
-      }
-      next = page.next
-      let (runs, busy) = try await lookUp(page.items.map(\.run).withoutRepeats)
-      try await body(
-        page.items.compactMap { file in
+    for (user, isCertain) in place.users.sorted(by: { $0.key ?? "" < $1.key ?? "" }) {
+      var next: String? = ""
+      while let name = next {
+        let page: RemoteState.Page<RemoteState.KeptFile>
+        do throws(TransportError) {
+          if name.isEmpty { try await RemoteState.noteSpares(of: user, host) }
+          page = try await RemoteState.keptFiles(of: user, olderThan: days, after: name, host)
+        } catch {
+          guard case .unsuitable = error, !isCertain, name.isEmpty else { throw error }
+          break
+        }
+        next = page.next
+        let (runs, busy) = try await lookUp(page.items.map(\.run).withoutRepeats)
+        let idle: [Backup] = page.items.compactMap { file in
           runs[file.run].flatMap { $0.owner == nil && !busy.contains(file.run) ? (file, $0) : nil }
-        })
+        }
+        try await body(idle, user)
+      }
     }
   }
 
