@@ -69,7 +69,33 @@ class Alarms(ConfiguredTest):
         for _ in range(2):
             self.night(FROZEN)
         self.assertEqual([message["event"] for message in self.chat.messages], ["waits"])
-        self.assertEqual(len(self.not_started()), 2)
+        self.serve()
+        series = 'reprise_not_started{runbook="work",environment="prod",reason="%s"}'
+        self.assertEqual([self.metrics()[series % why] for why in ("frozen", "refused")], [2, 0])
+
+    def test_a_job_that_outlasts_its_interval_is_announced_daily(self):
+        self.place.write("work", "step slow { check `rm go` within 5m every 100ms }")
+        runs = "SELECT count(*) FROM summary"
+        for due in range(1, 5):
+            pager = f"notify = on failure {self.pager.url}"
+            self.configure(prod=pager, rest=daily("job", "work", "prod", 55 - 4 * due))
+            self.serve()
+            self.after_downtime(hours=1, schedules=due)
+            self.serve()
+            eventually(lambda due=due: self.sql(runs) == [due])
+            if due % 2 == 0:
+                (self.place.runbooks / "go").touch()
+                eventually(lambda: self.place.runs()[0]["state"] == "succeeded")
+            self.kill_server()
+        self.serve()
+        eventually(
+            lambda: (
+                self.sql("SELECT count(*) FROM told JOIN head USING (run) WHERE event < events")
+                == [0]
+            )
+        )
+        days = {record["started"][:10] for record in self.not_started()}
+        self.assertEqual([m["event"] for m in self.pager.messages], ["fails"] * len(days))
 
     def test_a_runbook_that_breaks_still_tells_its_own_receivers(self):
         self.place.write("work", f'notify on failure "{self.pager.url}" {ACT}')

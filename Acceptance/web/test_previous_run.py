@@ -81,6 +81,42 @@ class PreviousRun(ConfiguredTest):
         self.run_in("prod", "work", *login)
         self.assertEqual(self.night()["state"], "succeeded")
 
+    def test_so_does_an_upgrade_that_cannot_be_undone_until_a_like_run_succeeds(self):
+        login = ("--identity=key", "--known-hosts=known")
+        healthy = self.place.directory / "healthy"
+        for number, (policy, rest) in enumerate(
+            (("", "; test -e ~/healthy`"), ("on failure rollback", f"` {HEALTHY}"))
+        ):
+            healthy.unlink(missing_ok=True)
+            mark = f"~/$host.v{number}"
+            self.write(
+                f"""{policy} step look on db {{ check `true` }} rolling db by 1 {{ step up on db {{
+                  unless `test -e {mark}` run `touch {mark}{rest} no rollback "an upgrade" }} }}"""
+            )
+            failed = self.night()["run"]
+            for words in (["--only=look"], ["--limit=b"], []):
+                self.assertIn(failed, self.place.reprise("schedules"), words)
+                if words != ["--only=look"]:
+                    healthy.touch()
+                said = self.place.reprise(
+                    "run", "work", "--environment=prod", *login, *words, warnings=True
+                )
+                self.assertIn(f"Run {failed} has left a rollout half done", said)
+            self.assertNotIn("held", self.place.reprise("schedules"))
+
+    def test_limits_are_compared_by_their_hosts(self):
+        self.write(f"rolling db by 1 {{ step up on db {{ run `{NOTE}` {HEALTHY} rollback `:` }} }}")
+        self.run_in("prod", "work", "--identity=key", "--known-hosts=known", "--limit=a", status=1)
+        self.configure(rest=daily("job", "work", more="limit = a,b"))
+        self.assertIn("held by run", self.place.reprise("schedules"))
+
+    def test_a_dump_that_an_outage_has_stopped_is_closed(self):
+        self.write(f'rolling db by 1 {{ step dump on db {{ run `{NOTE}` no rollback "a dump" }} }}')
+        self.list_hosts(self.hosts[0].port, 1)
+        self.assertEqual((self.night()["state"], self.acted()), ("stopped", ["a"]))
+        self.list_hosts(*(host.port for host in self.hosts))
+        self.assertEqual(self.night()["state"], "succeeded")
+
     def test_a_failed_job_is_tried_at_its_next_time(self):
         self.write(
             f"""rolling db by 1 {{

@@ -25,7 +25,7 @@ struct ConfigurationTests {
 
   @Test(arguments: [
     "* * * *", "60 * * * *", "*/0 * * * *", "*/90 * * * *", "5-1 * * * *", "0 0 30 2 *",
-    "0 0 * * 8", "1, * * * *", "@reboot", "0 3 ? * 2-6", "0 0 3 ? * MON",
+    "0 0 * * 8", "1, * * * *", "@reboot", "0 3 ? * 2-6", "0 3 ? * mon,6", "0 0 3 ? * MON",
   ])
   func inACronLine(text: String) {
     #expect(line("[schedule s]\nrunbook = a\ntime-zone = UTC\ncron = " + text) == 4)

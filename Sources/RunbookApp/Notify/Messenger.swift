@@ -133,7 +133,7 @@ import RunbookSystem
     let query = RunQuery(limit: 10, before: run.id) {
       $0.identity == run.identity && $0.notStarted?.isPlanned != true && (!ofSameStarter || $0.operator == run.operator)
     }
-    for earlier in try await store.runs(query) {
+    for earlier in try await store.runs(query) where earlier.notStarted?.isOverlap != true {
       if earlier.state == .ended(.succeeded) { return [] }
       // An unreadable run must not silence this one.
       guard let notices = try? await read(earlier.id, upTo: earlier.eventCount) else { continue }

@@ -5,12 +5,14 @@ import RunbookEngine
 package struct ArchiveCandidates: Sendable {
   package let query: RunQuery
   private let latestSuccesses: Set<String>
+  /// Those that have been rolled back, but still hold a schedule.
+  private var holding: Set<String> = []
   private let notifying: Set<String>
   /// An undelivered message is dropped after a day.
   private let yesterday: Timestamp
 
   /// - Parameter age: in milliseconds.
-  package init(in store: any RunStore, olderThan age: Int, now: Timestamp)
+  @MainActor package init(in store: any RunStore, olderThan age: Int, now: Timestamp)
     async throws(JournalError)
   {
     let successes = try await store.census().filter { $0.key.outcome == .succeeded }
@@ -25,12 +27,15 @@ package struct ArchiveCandidates: Sendable {
     }
     (query, latestSuccesses) = (RunQuery(idleSince: now + -age), latest)
     (notifying, yesterday) = (Set(try await store.untold().map(\.run)), now + -86_400_000)
+    for identity in Set((ServiceConfiguration.current?.content.schedules ?? []).map(\.identity)) {
+      holding.formUnion(try await HalfDoneRun.holding(identity, in: store).map(\.run.id))
+    }
   }
 
   package func obstacle(for run: RunSummary) -> ArchiveObstacle? {
     if run.owner != nil { return .owned }
     if case .stopped(.copied) = run.state { return .copied }
-    if !run.isOver { return .unfinished }
+    if !run.isOver || holding.contains(run.id) { return .unfinished }
     if latestSuccesses.contains(run.id) { return .latestSuccess }
     return notifying.contains(run.id) && run.lastEvent > yesterday ? .notifying : nil
   }

@@ -9,7 +9,8 @@ import RunbookReport
   package var last: RunSummary?
   /// On how many machines actions of the latest run may still be running, according to its journal.
   package var busyMachineCount: Int = 0
-  package var halfDone: HalfDone?
+  /// What the latest one has left, or else one that holds a schedule.
+  package var halfDone: (run: RunSummary, left: HalfDone)?
   /// Milliseconds that each step took in the latest successful run, or else in the latest run.
   package var lengths: [StepPath: Int] = [:]
 
@@ -33,8 +34,15 @@ import RunbookReport
       {
         result.last = nil
       }
-      if last.owner == nil { result.halfDone = HalfDone(state) }
+      if last.owner == nil { result.halfDone = HalfDone(state).map { (last, $0) } }
       result.busyMachineCount = Set(state.inFlight.map { state.attempts[$0]?.task.host }).count
+    }
+    if result.halfDone == nil,
+      let held = try? await HalfDoneRun.holding(identity, in: store).first(where: {
+        $0.run.id != run
+      })
+    {
+      result.halfDone = (held.run, held.left)
     }
     let model =
       latest?.state == .ended(.succeeded)
@@ -48,7 +56,7 @@ import RunbookReport
 
   /// What whoever starts another run by hand must know.
   package var warning: String? {
-    last.flatMap { run in halfDone.map { "Run \(run.id) \($0.text)." } }
+    halfDone.map { "Run \($0.run.id) \($0.left.text)." }
   }
 
   /// It has changed nothing, and has itself asked for a new run.

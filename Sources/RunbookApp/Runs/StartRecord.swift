@@ -124,16 +124,20 @@ package struct StartRecord {
   }
 
   /// Whether its schedule was last refused for the same reason, on the same day in UTC. So a refusal that lasts is
-  /// announced once, and then daily. A freeze is announced once.
+  /// announced once, and then daily. A freeze is announced once, and a job that outlasts its interval daily.
   @MainActor private func isRepeated(_ run: RunDescription, in store: any RunStore)
     async throws(JournalError) -> Bool
   {
-    guard run.operator.hasPrefix(Schedule.personPrefix), run.notStarted?.kind == .refused,
-      let last = try await store.runs(RunQuery(limit: 1) { $0.operator == run.operator }).first
+    guard run.operator.hasPrefix(Schedule.personPrefix), let record = run.notStarted,
+      record.kind == .refused
     else { return false }
+    let query = RunQuery(limit: 1) {
+      $0.operator == run.operator && !(record.isOverlap && $0.hasStarted)
+    }
+    guard let last = try await store.runs(query).first else { return false }
+    let isSame = last.notStarted == record || record.isOverlap && last.notStarted?.isOverlap == true
     let days = [last.started, SystemClock.wall].map { $0.milliseconds / 86_400_000 }
-    return last.notStarted == run.notStarted
-      && (days[0] == days[1] || run.notStarted?.isPlanned == true)
+    return isSame && (days[0] == days[1] || record.isPlanned)
   }
 }
 

@@ -1,15 +1,18 @@
 import RunbookCore
 import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 /// Continues the scheduled runs that lost their process before this server started, as in a shutdown.
 ///
-/// A class because it tries each run only once.
+/// A class because it continues each run only once.
 @MainActor final class InterruptedRuns {
   private let store: any RunStore
   private let launcher: RunLauncher
   private let serverStart: Timestamp = SystemClock.wall
-  private var tried: Set<String> = []
+  private var continued: Set<String> = []
+  /// When a resume was last refused, as by a freeze.
+  private var refused: [String: Timestamp] = [:]
 
   /// After this many milliseconds a person must decide, as with a standby.
   private static let memory: Int = 24 * 3_600_000
@@ -24,15 +27,24 @@ import RunbookSystem
 
   /// Resumes the run if it is one of them. Returns whether it is at work again.
   func isCatchingUp(_ run: RunSummary, of schedule: Schedule) async throws -> Bool {
-    if tried.contains(run.id) { return run.owner != nil }
+    if continued.contains(run.id) { return run.owner != nil }
+    let now = SystemClock.wall
     guard run.operator == schedule.person, run.owner == nil, !run.needsNewerVersion,
       [.interrupted, .stopped(.detached)].contains(run.state),
-      (serverStart + -Self.memory..<serverStart).contains(run.lastEvent)
+      run.lastEvent < serverStart, now < run.lastEvent + Self.memory,
+      refused[run.id].map({ now >= $0 + 30_000 }) ?? true, try await isUnattended(run, of: schedule)
     else { return false }
-    guard try await isUnattended(run, of: schedule), tried.insert(run.id).inserted else {
+    do {
+      try await launcher.takeOver(run, ["resume"], as: schedule.person)
+    } catch {
+      if refused.updateValue(now, forKey: run.id) == nil {
+        let reason =
+          (error as? RunLauncher.Refusal)?.reason ?? CommandError(error).sentence(withHelp: false)
+        Output.error.write("run \(run.id) will be resumed later: \(Printable.text(reason))\n")
+      }
       return false
     }
-    try await launcher.takeOver(run, ["resume"], as: schedule.person)
+    continued.insert(run.id)
     return true
   }
 

@@ -5,15 +5,10 @@ import RunbookReport
 /// What a schedule's earlier runs mean for the next one. They are judged by what they have left.
 enum PreviousRun {
   case harmless
-  /// It has stopped without changing anything, so it is to be closed.
+  /// It has stopped, and has left nothing to undo or to decide, so it is to be closed.
   case idle(RunSummary)
   case beingClosed
   case holds(RunSummary, reason: String)
-
-  /// A held schedule starts no runs, so only starts by hand can come after the one that holds it.
-  private static let mostJudged: Int = 20
-  /// With those on other hosts.
-  private static let mostRead: Int = 10_000
 
   @MainActor init(of schedule: Schedule, due: Timestamp, in store: any RunStore) async throws {
     for open in try await store.openRuns() where schedule.includes(open) && !schedule.mayOverlap {
@@ -21,20 +16,16 @@ enum PreviousRun {
       self = try await Self(open: store.detailed(open), due: due, in: store)
       return
     }
-    self = .harmless
-    for run in try await Self.sinceLastSuccess(of: schedule, in: store) {
-      guard run.owner == nil, !run.isOver, try await !store.detailed(run).needsNewerVersion,
-        case let state = try await store.state(of: run.id), state.copiedTo == nil,
-        let left = HalfDone(state)
-      else { continue }
-      self = .holds(run, reason: "run \(run.id) \(left.text): resume it, roll it back or close it")
-      return
-    }
+    self =
+      try await HalfDoneRun(holding: schedule, in: store).map { .holds($0.run, reason: $0.reason) }
+      ?? .harmless
   }
 
   @MainActor private init(open run: RunSummary, due: Timestamp, in store: any RunStore) async throws
   {
-    self = .holds(run, reason: "the previous run, \(run.id), is still open: \(run.word)")
+    let isAtWork = run.state == .running && !run.isWaiting && run.owner?.isStopped != true
+    self = .holds(
+      run, reason: "the previous run, \(run.id), is still open: \(isAtWork ? "running" : run.word)")
     if run.needsNewerVersion { return }
     let state = try await store.state(of: run.id)
     if run.owner != nil {
@@ -50,24 +41,13 @@ enum PreviousRun {
     let mayBeActing = state.inFlight.contains { key in
       state.attempts[key].flatMap { state.index.step($0.task.step) }?.changesHost != false
     }
-    if !isExpected, !isTried, !state.hasTouchedHosts, !mayBeActing { self = .idle(run) }
+    let needsDecision =
+      state.hasSomethingToUndo || !state.unsettled.isEmpty || HalfDone(state) != nil
+    if !isExpected, !isTried, !needsDecision, !mayBeActing { self = .idle(run) }
   }
+}
 
-  /// The latest runs of its runbook on its hosts, whoever has started them.
-  @MainActor private static func sinceLastSuccess(of schedule: Schedule, in store: any RunStore)
-    async throws -> [RunSummary]
-  {
-    let query = RunQuery(limit: mostRead) { $0.identity == schedule.identity && $0.hasStarted }
-    var (runs, found) = (try await RunCursor(query, in: store), [RunSummary]())
-    while found.count < mostJudged, let run = try await runs.next() {
-      let limit = try await store.description(of: run.id)?.limit ?? []
-      let isWhole = limit.isEmpty || schedule.includes(run)
-      if isWhole && run.state == .ended(.succeeded) { break }
-      // Two limits are taken to mean different hosts.
-      if isWhole || schedule.limit == nil || limit == schedule.limit?.pieces(between: ",") {
-        found.append(run)
-      }
-    }
-    return found
-  }
+extension NotStarted {
+  /// The schedule's previous run was still at work.
+  var isOverlap: Bool { reason.hasSuffix(", is still open: running") }
 }

@@ -55,7 +55,7 @@ package struct Schedule: Sendable {
         help: quartz.translation.map { "write `cron = \($0)`" }
           ?? "use five fields, without seconds, years or `W`, and name the weekdays")
     }
-    if times.value?.contains(/\?\s+\S+\s+[0-9]\S*$/) == true {
+    if times.value?.contains(/\?\s+\S+\s+(\S*[,\-])?[0-9]\S*$/) == true {
       throw times.mistake(
         "`?` comes from Quartz, which counts Sunday as 1, while cron counts Monday",
         help: "name the weekdays, as in mon-fri or sat#2")

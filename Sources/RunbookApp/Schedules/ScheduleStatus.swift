@@ -25,7 +25,9 @@ package struct ScheduleStatus: Sendable {
       schedule.includes($0.example) && isVisible($0.example)
     }
     last = try await store.runs(own)
-    if let newest = last.first { last[0] = try await store.detailed(newest) }
+    for index in last.indices where index == 0 || last[index].owner != nil {
+      last[index] = try await store.detailed(last[index])
+    }
     guard !schedule.isExternal,
       case .holds(let run, let reason) = try await PreviousRun(of: schedule, due: next, in: store),
       run.owner == nil || run.isWaiting, isVisible(run)

@@ -53,7 +53,7 @@ struct SchedulesPage {
     }
     return """
       <a href="\(Markup.address("run", run.id))">\(Markup.badge(run, words))</a>\(earlier)\
-      <div class="quiet details">\(run.notStarted?.reason ?? "")</div>\
+      <div class="quiet details">\(row.status.holder == nil ? run.notStarted?.reason ?? "" : "")</div>\
       <div class="quiet details">\(clock.dateAndMinute(run.started))</div>
       """
   }

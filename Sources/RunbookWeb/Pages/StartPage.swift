@@ -59,7 +59,7 @@ enum StartPage {
     let blackout = blackout(of: identity)
     let note: Markup? = refusal.map { .alert(RefusalPage.title(language), $0) }
       ?? blackout.map { .alert(words("Not open for runs", "Fermé aux exécutions"), $0.refusal) }
-    let halfDone: Markup? = warning.map { .alert(words("The last run is half done", "La dernière exécution est à moitié faite"), $0) }
+    let halfDone: Markup? = warning.map { .alert(words("An earlier run is half done", "Une exécution précédente est à moitié faite"), $0) }
     let ofLimit: [Safeguard] = given["limit"]?.isEmpty == false ? [.skippedGuard, .shortList] : StepFields.read(given).isEmpty ? [] : [.skippedGuard]
     let ofCalendar = Safeguard.calendar.filter {
       needs.contains($0) || blackout?.safeguards.contains($0) == true || given[$0.field] == "yes"

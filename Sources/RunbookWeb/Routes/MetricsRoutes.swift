@@ -48,11 +48,11 @@ import RunbookSystem
         counts[labels + "," + label("state", state.rawValue)] = count(of: same)
       }
       successes[labels] = lastEnd(of: runs.filter { $0.run.state == .ended(.succeeded) })
-      for kind in NotStarted.Kind.allCases {
-        let (series, records) = (
-          labels + "," + label("reason", kind.rawValue),
-          runs.filter { $0.run.notStarted?.kind == kind }
-        )
+      for reason in NotStarted.Kind.allCases.map(\.rawValue) + ["frozen"] {
+        let series = labels + "," + label("reason", reason)
+        let records = runs.filter {
+          $0.run.notStarted.map { $0.isPlanned ? "frozen" : $0.kind.rawValue } == reason
+        }
         (notStarted[series], lastNotStarted[series]) = (count(of: records), lastEnd(of: records))
       }
     }

@@ -44,7 +44,7 @@ import RunbookSystem
   {
     let earlier = await EarlierRuns.of(identity, in: store, but: run)
     guard let warning = earlier.warning else { return nil }
-    return earlier.last.map(guest.sees) == true
+    return earlier.halfDone.map { guest.sees($0.run) } == true
       ? warning : "Somebody else's run has left changes half done."
   }
 }

@@ -30,7 +30,7 @@ struct SchedulesCommand: Command {
 
   @MainActor func execute() async throws -> ExitStatus {
     let schedules = try chosen()
-    let store = try await common.location.openStore()
+    let store = try await common.location.openStore(forNewRun: true)
     if let schedule = schedules.first {
       let book = ScheduleBook(of: schedule, in: store)
       if pause != nil { try await book.pause(by: Person.current.name) }

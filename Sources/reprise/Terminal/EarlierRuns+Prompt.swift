@@ -6,12 +6,12 @@ import RunbookSystem
 extension EarlierRuns {
   /// The notice printed first if the last run is not over.
   func notice(_ commands: Commands) -> [Line] {
-    guard let last, !last.isOver else { return [] }
+    let warning = warning.map { [Line($0, .attention)] } ?? []
+    guard let last, !last.isOver else { return warning }
     var line = Line("The last run of \(last.identity), ")
     line.append(last.id, .strong)
     line.append(" (\(last.word), \(ClockText.local.dateAndMinute(last.started))), ")
     line.append(last.isResumable ? "can be resumed:  " : "has not finished:  ")
-    let warning = warning.map { [Line($0, .attention)] } ?? []
     return warning + line.ending(
       with: last.isResumable ? commands.resume(last.id) : commands.show(last.id))
   }
