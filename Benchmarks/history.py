@@ -13,8 +13,10 @@ import struct
 import subprocess
 import tempfile
 from collections.abc import Iterable, Iterator, Sequence
+from typing import Any
 
 Value = int | str | bytes | None
+Record = tuple[Any, ...]
 PROGRAMS: pathlib.Path = pathlib.Path("/usr/lib/postgresql/15/bin")
 COLUMNS: dict[str, str] = {
     "run": "number, id, description, plan, sources, binding, start",
@@ -37,7 +39,7 @@ class SQLite:
         with contextlib.closing(sqlite3.connect(f"{self.place}/reprise.sqlite")) as db, db:
             yield db
 
-    def select(self, query: str) -> list[tuple]:
+    def select(self, query: str) -> list[Record]:
         with self._connected() as db:
             return db.execute(query).fetchall()
 
@@ -66,7 +68,7 @@ class Postgres:
         options = {**os.environ, "PGOPTIONS": "-csearch_path=reprise"}
         return subprocess.check_output(words, input=data, text=True, env=options)
 
-    def select(self, query: str) -> list[tuple]:
+    def select(self, query: str) -> list[Record]:
         def value(cell: Value) -> Value:
             is_binary = isinstance(cell, str) and cell.startswith("\\x")
             return bytes.fromhex(str(cell)[2:]) if is_binary else cell
@@ -89,10 +91,11 @@ class Postgres:
         self._psql("VACUUM ANALYZE")
 
     def size(self) -> int:
-        return self.select(
+        ((size,),) = self.select(
             "SELECT sum(pg_total_relation_size(oid)) FROM pg_class"
             " WHERE relnamespace = 'reprise'::regnamespace AND relkind = 'r'"
-        )[0][0]
+        )
+        return int(size)
 
 
 State = SQLite | Postgres
@@ -107,7 +110,7 @@ def postgres() -> Iterator[str]:
         if os.getuid() == 0:
             shutil.chown(directory, "postgres")
             user = ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"]
-        initdb = [PROGRAMS / "initdb", *"-D data -U reprise -A trust -E UTF8 -N".split()]
+        initdb = [str(PROGRAMS / "initdb"), *"-D data -U reprise -A trust -E UTF8 -N".split()]
         subprocess.run([*user, *initdb], cwd=directory, check=True, stdout=subprocess.DEVNULL)
         words = [*user, str(PROGRAMS / "postgres"), "-D", "data", "-h", "", "-k", directory]
         with subprocess.Popen(words, cwd=directory, stderr=subprocess.PIPE, text=True) as server:
@@ -127,7 +130,7 @@ def postgres() -> Iterator[str]:
 class Model:
     """A run that has ended."""
 
-    rows: dict[str, list[tuple]]
+    rows: dict[str, list[Record]]
     # The plan, the sources and the binding, as they are hashed.
     parts: bytes
 
@@ -150,9 +153,9 @@ class Model:
 
     @property
     def id(self) -> str:
-        return self.rows["run"][0][1]
+        return str(self.rows["run"][0][1])
 
-    def copy(self, number: int, run: str, start: int) -> dict[str, list[tuple]]:
+    def copy(self, number: int, run: str, start: int) -> dict[str, list[Record]]:
         """The rows of a like run that began at that millisecond."""
         _, _, description, *parts, _ = self.rows["run"][0]
         description = description.replace(f'"run":"{self.id}"'.encode(), f'"run":"{run}"'.encode())
@@ -185,7 +188,7 @@ def sized(part: bytes) -> bytes:
 def add(state: State, runs: Iterable[tuple[Model, str, int]]) -> None:
     """Adds a copy of each model, with that id and start."""
     number = state.select("SELECT max(number) FROM run")[0][0]
-    pending: dict[str, list[tuple]] = {table: [] for table in COLUMNS}
+    pending: dict[str, list[Record]] = {table: [] for table in COLUMNS}
 
     def flush() -> None:
         for table, rows in pending.items():

@@ -22,7 +22,7 @@ FEW: int = 100
 DAY: int = 86_400_000
 MONTH: int = 30 * DAY
 # The server's variable for the commands that it starts.
-AS_SCHEDULE: list[str] = ["env", "REPRISE_SERVED_FOR=schedule job"]
+AS_SCHEDULE: str = "REPRISE_SERVED_FOR=schedule job"
 LAB: str = str(HERE.parent / "lab/patroni/lab")
 PARTS: list[str] = ["queries", "cleanup", "months", "diagnose"]
 
@@ -58,7 +58,8 @@ class Service:
 
     def reprise(self, *words: str, status: int = 0, served: bool = False) -> Taken:
         options = self.options[-1:] if words[0] in ("show", "runs", "invite") else self.options
-        command = [*AS_SCHEDULE * served, REPRISE, *words, *options]
+        own = f"XDG_STATE_HOME={self.site.directory}/local"
+        command = ["env", own, *[AS_SCHEDULE] * served, REPRISE, *words, *options]
         return timed(command, self.site.directory, "log", expected=status)
 
     def start(self, *words: str, status: int = 0) -> Taken:
@@ -97,7 +98,7 @@ class Service:
         return sum(len(names) + len(files) for _, names, files in os.walk(self.traces))
 
     def count(self) -> int:
-        return self.state.select("SELECT count(*) FROM run")[0][0]
+        return int(self.state.select("SELECT count(*) FROM run")[0][0])
 
 
 def ratio_row(work: str, many: list[Taken], few: list[Taken], name: str, goal: str) -> rows.Row:
@@ -127,6 +128,14 @@ def queries(new: Callable[[str], Service], runs: int, rounds: int) -> Iterator[r
     for name, command in commands.items():
         large, small = rows.in_turn(rounds, *(functools.partial(command, s) for s in services))
         yield ratio_row(f"{title}: {name}", large, small, f"{FEW} runs", "2")
+    # Each of the runs since may have changed what it is about to change.
+    for service in services:
+        service.reprise("run", "deploy.runbook", status=1)
+    many.add(7 * 288, 0, -60_000)
+    large, small = rows.in_turn(
+        rounds, *(functools.partial(s.reprise, "resume", "deploy", status=1) for s in services)
+    )
+    yield ratio_row(f"{title}: `resume` after a week of others", large, small, "none since", "")
     with served(many) as one, served(few) as other:
         for path in ("/", "/metrics"):
             large, small = rows.in_turn(
