@@ -155,7 +155,7 @@ reprise_note_spares() {
     case $_run in '' | *[!0-9a-z-]*) continue ;; esac
     reprise_find_store make
     if grep -qxF -- "$_spare" "$_store/$_run"/*/spare 2> /dev/null; then continue; fi
-    reprise_digest_lines "$_spare"
+    reprise_digest_lines "$_run" "$_spare"
     _kept=$_store/$_run/spare-$_digest
     reprise_make_private "$_kept"
     printf '%s\n' "$_spare" > "$_kept/spare"

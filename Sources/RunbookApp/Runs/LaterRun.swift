@@ -2,7 +2,6 @@ import Glibc
 import RunbookCore
 import RunbookEngine
 import RunbookReport
-import RunbookStore
 import RunbookSystem
 
 /// A run that may have built on an older one: it has made changes since, under the same lock, to the same files, or with
@@ -78,8 +77,8 @@ package struct LaterRun: Sendable {
     else { return [] }
     for directory in try await store.archiveDirectories(activeSince: earliest)
     where found.count < Limits.laterRuns {
-      do throws(JournalError) {
-        let archive = try await DatabaseStore.open(at: directory)
+      do {
+        let archive = try await StateLocation.openStore(directory)
         let archived = try await some(
           query, meeting: own, of: old, for: purpose, in: archive, since: start)
         // One that was copied back has been found already.
