@@ -255,7 +255,8 @@ class Access(ServedTest):
         description = self.place.client().send("GET", "/api/v1/openapi.yaml").text
         for path, item in yaml.safe_load(description)["paths"].items():
             for method in item.keys() - {"parameters"}:
-                self.assertIn((method.upper(), "/api/v1" + path.replace("{run}", "RUN")), paths)
+                path = path.replace("{run}", "RUN").replace("{schedule}", "nightly")
+            self.assertIn((method.upper(), "/api/v1" + path), paths)
 
     def test_an_invitation_keeps_its_limits_until_they_are_changed(self):
         place = self.place

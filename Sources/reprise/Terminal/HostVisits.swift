@@ -12,6 +12,8 @@ import RunbookSystem
   /// Names the temporary directory that the visit uses on each host.
   let purpose: String
   var patience: ProgressNotice? = ProgressNotice()
+  /// Where they are part of a longer round: how many hosts came before, and how many it has.
+  var round: (before: Int, all: Int)?
 
   /// Visits each host. Unreachable hosts are reported on standard error.
   ///
@@ -26,7 +28,7 @@ import RunbookSystem
     var status = ExitStatus.done
     defer { patience?.end() }
     for (index, place) in places.enumerated() {
-      patience?.begins("querying \(Words.host(place.target)), \(index + 1) of \(places.count)")
+      patience?.begins("querying \(Words.host(place.target)), \((round?.before ?? 0) + index + 1) of \(round?.all ?? places.count)")
       do throws(TransportError) {
         let host = try await HostInquiry.open(transport, to: place, name: name, clock: clock)
         do throws(TransportError) {

@@ -55,10 +55,13 @@ import RunbookSystem
   ) async -> Set<String?> {
     let wanted = places.filter { !skipped.contains($0.account) }
     var failed = Set(wanted.map(\.account))
+    var before = 0
     for connection in wanted.map(\.connection).withoutRepeats {
       let visits = HostVisits(
-        hosts: hosts.completed(by: connection), common: common, purpose: "gc", patience: progress)
+        hosts: hosts.completed(by: connection), common: common, purpose: "gc", patience: progress,
+        round: (before, wanted.count))
       let destinations = wanted.filter { $0.connection == connection }.map(\.destination)
+      before += destinations.count
       _ = await visits.forEach(destinations) { (destination, host) throws(TransportError) in
         guard let position = positions[destination.host?.account] else { return }
         try await body(places[position], host)
