@@ -256,7 +256,7 @@ class Access(ServedTest):
         for path, item in yaml.safe_load(description)["paths"].items():
             for method in item.keys() - {"parameters"}:
                 path = path.replace("{run}", "RUN").replace("{schedule}", "nightly")
-            self.assertIn((method.upper(), "/api/v1" + path), paths)
+                self.assertIn((method.upper(), "/api/v1" + path), paths)
 
     def test_an_invitation_keeps_its_limits_until_they_are_changed(self):
         place = self.place

@@ -276,13 +276,13 @@ struct ResumeCommand: Command {
     let isRecent =
       SystemClock().now() < last.lastEvent + 24 * 3_600_000
       && (!common.location.isDatabase || last.by == Person.current.description)
-    let candidates = try await store.runs(RunQuery(limit: 1000) { !$0.isOver }).filter(\.isResumable)
     // Only a failed run can be a dead end, and finding out means reading all its events.
-    if isRecent, candidates.contains(where: { $0.id == last.id }),
-      last.state != .ended(.failed) && !last.isOneOff || candidates.count == 1
-    {
-      return last
+    if isRecent, last.isResumable, !last.isOneOff {
+      if last.state != .ended(.failed) { return last }
+      if try await !store.state(of: last.id).isDeadEnd { return last }
     }
+    let candidates = try await store.runs(RunQuery(limit: 1000) { !$0.isOver }).filter(\.isResumable)
+    if isRecent, candidates.map(\.id) == [last.id] { return last }
     var open: [RunSummary] = []
     for candidate in candidates {
       if candidate.state == .ended(.failed) {
