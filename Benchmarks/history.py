@@ -143,7 +143,7 @@ class Model:
             )
             for table, columns in COLUMNS.items()
         }
-        shared = dict(
+        shared: dict[str, bytes] = dict(
             state.select(
                 f"SELECT part, bytes FROM sharing JOIN shared USING (digest) WHERE run = {number}"
             )
