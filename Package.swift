@@ -15,6 +15,7 @@ let imports: [String: [String]] = [
   "RunbookApp": ["RunbookLanguage", "RunbookStore", "RunbookTransport"],
   "RunbookDrafting": ["RunbookApp"],
   "RunbookWeb": ["RunbookApp"],
+  "RunbookTrial": ["RunbookApp", "RunbookRehearsal"],
   "RunbookTestSupport": ["RunbookLanguage", "RunbookRehearsal", "Harness"],
   "GeneratedRuns": ["RunbookTestSupport"],
   "LanguageFuzzing": ["RunbookLanguage"],
@@ -74,9 +75,10 @@ let program: [Target] = [
   library("RunbookApp", [logging]),
   library("RunbookDrafting", ["CCommonMark"]),
   library("RunbookWeb", [.product(name: "Hummingbird", package: "hummingbird"), logging]),
+  library("RunbookTrial"),
   .executableTarget(
     name: "reprise",
-    dependencies: modules("RunbookDrafting", "RunbookWeb", "RunbookRehearsal") + [
+    dependencies: modules("RunbookDrafting", "RunbookWeb", "RunbookTrial") + [
       .product(name: "ArgumentParser", package: "swift-argument-parser")
     ]),
 ]
@@ -114,6 +116,7 @@ let tests: [Target] = [
   test("RunbookAppTests", modules("RunbookTestSupport", "RunbookApp")),
   test("RunbookDraftingTests", modules("RunbookDrafting", "Harness")),
   test("RunbookWebTests", modules("RunbookTestSupport", "RunbookWeb")),
+  test("RunbookTrialTests", modules("RunbookTestSupport", "RunbookTrial")),
   test("WholeProgramTests", modules("GeneratedRuns", "RunbookApp")),
 ]
 

@@ -206,6 +206,8 @@ package struct Examination: Sendable {
       guard let step = step(task.id.step), step.changesHost, !(step.isApply ?? false) else {
         continue
       }
+      // A simulated output is the same before and after the action, so a check that reads it can't be judged.
+      if step.checks.contains(where: \.readsOwnOutputs) { continue }
       let place = TestCase.Place(task.id, in: other.state)
       if case .doneByCheck? = task.outcome, task.undo == .none, !other.done.contains(place) {
         add(.falselyDone(task.id.step))

@@ -7,17 +7,20 @@ package struct RehearsalFinding: Hashable, Sendable {
   package var isError = true
   package var step: StepPath?
   package var text: String
+  /// Lines that show it, such as a diff.
+  package var details: [String]
   package var remedy: String?
   /// For an unmet expectation: its location in the test.
   package var origin: Origin?
 
   package init(
-    isError: Bool = true, step: StepPath? = nil, text: String, remedy: String? = nil,
-    origin: Origin? = nil
+    isError: Bool = true, step: StepPath? = nil, text: String, details: [String] = [],
+    remedy: String? = nil, origin: Origin? = nil
   ) {
     self.isError = isError
     self.step = step
     self.text = text
+    self.details = details
     self.remedy = remedy
     self.origin = origin
   }

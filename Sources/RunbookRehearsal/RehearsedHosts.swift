@@ -263,7 +263,7 @@ package struct MissingOutput: Hashable, Sendable {
 }
 
 extension ValueType {
-  fileprivate var example: Value {
+  var example: Value {
     switch self {
     case .string: .string("something")
     case .int: .int(1)

@@ -15,8 +15,7 @@ struct TestCommandTests {
         step tell { check `true` output size: int from `wc -c made` }
       """)
     let bare = try await place.reprise("test")
-    #expect(bare.status == 1)
-    #expect(bare.text.contains("tell: the test gives no value for output `size`"), "\(bare.text)")
+    #expect(bare.status == 0 && bare.text.hasSuffix("--image IMAGE\n"), "\(bare.text)")
 
     try FileManager.default.createDirectory(
       atPath: place.directory + "/runbooks/tests", withIntermediateDirectories: true)
@@ -91,6 +90,8 @@ struct TestCommandTests {
         "test", "work", "--runbooks", "runbooks", "--on", "runbooks/servers.tsv", "--compare",
         "\(site.directory)/marks", "--kills", "1", "--identity", site.servers[0].identity,
         "--known-hosts", "\(site.directory)/known_hosts",
+        // The host shares this machine's ports and services with all other tests.
+        "--ignore", "port:*", "--ignore", "service:*",
       ]).wait(.seconds(200))
       #expect(result.status == fault.status, "\(result.text) \(result.errorText)")
       if let found = fault.found {

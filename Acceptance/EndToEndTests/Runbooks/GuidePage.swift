@@ -23,9 +23,9 @@ struct GuidePage {
     .appending(path: "../../docs/guide").standardized
   /// The runbooks of daily work have a page each, of the same name. Their readers begin with `daily`.
   static let examples = wanted(exampleNames)
-  /// All others. Their readers begin with `first`. Acceptance/containers follows its own page.
+  /// All others. Their readers begin with `first`. Acceptance/containers follows its own pages.
   static let general = wanted(
-    names(of: "md", in: "").filter { !(exampleNames + ["README", "daily", "containers"]).contains($0) })
+    names(of: "md", in: "").filter { !(exampleNames + ["README", "daily", "containers", "throwaway"]).contains($0) })
 
   private static let exampleNames = names(of: "runbook", in: "../../runbooks/examples").filter {
     $0 != "site"

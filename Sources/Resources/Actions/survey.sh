@@ -1,61 +1,57 @@
-# For `reprise test --on`: finds the files that changed between two snapshots. A snapshot is a file list in
-# /var/tmp, owned by the login user. reprise_survey names the series, reprise_look numbers the snapshot.
+# For `reprise test` on real hosts: prints what `Survey` compares. It keeps nothing on the host.
+#
+# Each record starts with \001 and a word for its kind; \002 separates its fields.
 
-# Runs find as root if sudo needs no password, otherwise as the login user.
+export LC_ALL=C
+if find / -maxdepth 0 -newerct @0 -printf '' 2>/dev/null; then reprise_gnu=1; else reprise_gnu=; fi
+reprise_entry='\002%M\002%m\002%U:%G\002%s\002%T@\002%C@\002%p\002%l'
+reprise_stat=$(printf '\001entry\002%%A\002%%a\002%%u:%%g\002%%s\002%%y\002%%z\002%%n\002%%N')
+
+# reprise_find ARGUMENT…: an `entry` for each file that passes find's arguments, and `denied` if some were out of reach.
 reprise_find() {
-  # The list of places is split into words on purpose.
-  # shellcheck disable=SC2086
-  set -- $reprise_places "$@"
-  if [ "$(id -u)" != 0 ] && sudo -n true 2>/dev/null; then
-    sudo -n find "$@" 2>/dev/null || :
+  if [ "$reprise_gnu" ]; then
+    set -- "$@" -printf "\\001entry$reprise_entry\\n"
   else
-    find "$@" 2>/dev/null || :
+    set -- "$@" -exec stat -c "$reprise_stat" '{}' +
   fi
+  { reprise_errors=$(find "$@" 2>&1 >&3); } 3>&1
+  case $reprise_errors in *'Permission denied'*) printf '\001denied\n' ;; esac
 }
 
-# Takes a snapshot and prints the host's time in milliseconds. Records size and time for large files, and a
-# checksum for the others.
-reprise_look() {
-  umask 077
-  list=/var/tmp/reprise-test-$reprise_survey.$reprise_look
-  own='( -name .reprise-stash -o -path */reprise/* -o -path */var/tmp/reprise-* -o -name .cache )'
-  set -f
-  # shellcheck disable=SC2086
-  {
-    reprise_find $own -prune -o -type d -printf 'is\t%p\t%y %m %U:%G\t%C@\n' \
-      -o -type f -size +2048k -printf 'is\t%p\t%y %m %U:%G %s %T@\t%C@\n' \
-      -o -printf 'is\t%p\t%y %m %U:%G %l\t%C@\n'
-    reprise_find $own -prune -o -type f ! -size +2048k -exec sha256sum '{}' + |
-      awk '{ print "has\t" substr($0, 67) "\t" substr($0, 1, 64) "\t" }'
-  } >"$list"
-  set +f
-  test -s "$list" || { echo "nothing is at $reprise_places, or find does not support -printf"; return 1; }
-  date +%s%3N
+# reprise_list TIME PLACE…: all files in these places. With TIME, a directory that has not changed since is `closed`, and
+# not entered: in an overlay, the first change to a file changes all directories above it.
+reprise_list() {
+  reprise_since=$1
+  shift
+  set -- -H "$@" '(' -path /proc -o -path /sys -o -path /dev -o -path /var/lib/docker -o -path /var/lib/containerd \
+    -o -path /var/lib/containers -o -path /var/lib/lxcfs ')' -prune -o
+  if [ "$reprise_since" ] && [ "$reprise_gnu" ]; then
+    set -- "$@" -type d ! -path / ! -newerct "@$reprise_since" -printf "\\001closed$reprise_entry\\n" -prune -o
+  fi
+  reprise_find "$@"
 }
 
-# Prints a line for each difference between the snapshots reprise_from and reprise_to: the kind of change, its
-# time according to the snapshot reprise_when, and the path.
-reprise_compare() {
-  lists=/var/tmp/reprise-test-$reprise_survey
-  awk -F '\t' -v from="$lists.$reprise_from" -v to="$lists.$reprise_to" -v times="$lists.$reprise_when" '
-    function say(what, path, place) {
-      if (told[path]++) return
-      place = path
-      while (!(place in when) && place ~ /\/./) sub(/\/[^\/]*$/, "", place)
-      printf "%s\t%.0f\t%s\n", what, when[place] * 1000, path
-    }
-    BEGIN {
-      while ((getline <times) > 0) if ($1 == "is") when[$2] = $4
-      close(times)
-      while ((getline <from) > 0) old[$1 "\t" $2] = $3
-      close(from)
-      while ((getline <to) > 0) {
-        key = $1 "\t" $2
-        seen[key] = 1
-        if (!(key in old)) { if ($1 == "is") say("new", $2) } else if (old[key] != $3) say("changed", $2)
-      }
-      for (key in old) if (!(key in seen) && key ~ /^is/) say("gone", substr(key, 4))
-    }' | head -n 200
+reprise_children() { reprise_find "$@" -mindepth 1 -maxdepth 1; }
+
+# What runs and listens.
+reprise_activity() {
+  if [ -d /run/systemd/system ]; then
+    printf '\001units\002'
+    systemctl list-units --type=service,socket,timer,path --state=active,reloading --plain --no-legend --full ||
+      printf '\001broken\002systemctl fails\n'
+  fi
+  for reprise_table in tcp tcp6 udp udp6; do
+    [ -r /proc/net/$reprise_table ] || continue
+    printf '\001sockets\002%s\002' $reprise_table
+    grep -E ':0000 (0A|07) ' /proc/net/$reprise_table
+    echo
+  done
+  printf '\001ephemeral\002'
+  cat /proc/sys/net/ipv4/ip_local_port_range || echo 32768 60999
+  if command -v getfacl >/dev/null; then printf '\001getfacl\n'; fi
+  command -v sha256sum >/dev/null || printf '\001broken\002it has no sha256sum\n'
 }
 
-reprise_forget() { rm -f "/var/tmp/reprise-test-$reprise_survey".*; }
+reprise_sums() { printf '\001sums\002'; sha256sum "$@"; }
+reprise_acls() { printf '\001acls\002'; getfacl --skip-base --absolute-names --numeric --no-effective "$@"; }
+reprise_texts() { awk 'FNR == 1 { printf "\001text\002%s\002", FILENAME } { print }' "$@" | tr '\000' '\003'; }

@@ -7,6 +7,8 @@ import RunbookReport
 package struct SessionReporter: Reporter {
   package let store: any RunStore
 
+  package init(store: any RunStore) { self.store = store }
+
   package func render(_ report: ReportDeclaration, of state: RunState, last: Fact?) async -> String?
   {
     do throws(JournalError) {

@@ -32,9 +32,7 @@ extension RunCommand {
 
   /// A script's other mistakes leave no record, unless it has named an environment or systemd has started it.
   @MainActor private func isUnattended(_ error: CommandError) -> Bool {
-    guard isatty(0) == 0, isatty(2) == 0, !Person.isServed,
-      Terminal.environment(HostTrial.variable) == nil
-    else { return false }
+    guard isatty(0) == 0, isatty(2) == 0, !Person.isServed else { return false }
     // A timer sets the first since systemd 251. The second is also inherited by whatever a service starts.
     let isUnit =
       Terminal.environment("TRIGGER_UNIT") != nil

@@ -2,7 +2,6 @@ import ArgumentParser
 import RunbookApp
 import RunbookCore
 import RunbookEngine
-import RunbookRehearsal
 import RunbookReport
 import RunbookSystem
 
@@ -82,8 +81,7 @@ struct RunCommand: Command {
         "a queued run does not keep --answer",
         help: "answer when it asks: `reprise approve RUN STEP --value VALUE`")
     }
-    let isTrial = Terminal.environment(HostTrial.variable) != nil
-    let plan = isTrial ? loaded.plan.withoutPeople : loaded.plan
+    let plan = loaded.plan
     if plan.asksAnother, !Person.current.isKnown {
       throw CommandError.usage(
         "\(loaded.plan.name) must be approved by someone other than its starter, so you must identify yourself",

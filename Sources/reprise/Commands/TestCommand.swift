@@ -8,21 +8,23 @@ import RunbookSystem
 /// `reprise test [NAME…]`
 struct TestCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "test", abstract: "Rehearse runbooks on simulated hosts.",
+    commandName: "test", abstract: "Rehearse runbooks on simulated, throwaway or test hosts.",
     discussion: """
-      reprise test                          all runbooks
+      reprise test                          all runbooks, simulated
       reprise test switchover migrate
       reprise test --junit results.xml      for a CI that reads JUnit's format
 
-      reprise test app --on test-hosts.tsv  on real, disposable hosts
+      reprise test app --image app-host     for real, in Podman containers
+      reprise test app --on test-hosts.tsv  for real, on disposable hosts of your own
 
-      No host is contacted and no code is run. tests/NAME.test beside the runbooks defines host \
+      By default no host is contacted and no code is run. tests/NAME.test beside the runbooks defines host \
       responses and expected results (\(Documents.rehearsing)); without it, every step succeeds. \
       Each test is then killed and resumed at its events, rolled back and cancelled at its steps, \
       and the host of each step fails once. \
 
-      With --on the runbook is run, killed, resumed and rolled back for real, and the files of \
-      these hosts are compared. That applies only to tests without failures.
+      With --image or --on the runbook is run and rolled back for real, whole and up to each step. The hosts' \
+      files, services and ports, and the runbook's checks, must then be as before. That applies only to tests \
+      without failures.
 
       Exits with 1 if a test fails, or 65 if a runbook or test has errors.
       """)
@@ -32,17 +34,8 @@ struct TestCommand: Command {
   @Option(
     help: ArgumentHelp("Also write the results to this file, as JUnit XML.", valueName: "file"))
   var junit: String?
-  @Option(help: ArgumentHelp("Override the declared inventory.", valueName: "file"))
-  var inventory: String?
-  @Option(
-    help: ArgumentHelp("An inventory of test hosts, to run it there for real.", valueName: "file"))
-  var on: String?
-  @Option(
-    help: ArgumentHelp(
-      "With --on: a directory whose files are compared; may be repeated.", valueName: "dir"))
-  var compare: [String] = ["/etc", "/home", "/opt", "/root", "/srv", "/usr/local", "/var/www"]
-  @Option(help: ArgumentHelp("With --on: how many times to kill reprise.", valueName: "n"))
-  var kills: Int = 3
+  @OptionGroup var given: InputOptions
+  @OptionGroup var trial: TrialOptions
   @OptionGroup var consent: ConsentOptions
   @OptionGroup var hosts: HostOptions
   @OptionGroup var place: RunbookOptions
@@ -50,16 +43,13 @@ struct TestCommand: Command {
 
   @MainActor func execute() async throws -> ExitStatus {
     var results: [TestedRunbook] = []
-    let trial = on.map { inventory in
-      HostTrial.Manner(
-        inventory: Path.whole(inventory), hosts: hosts, common: common, places: compare,
-        kills: kills, confirmsAll: consent.confirmsAll)
-    }
+    let real = trial.isReal ? RealTests(options: trial, hosts: hosts, confirmsAll: consent.confirmsAll) : nil
     let names = names.isEmpty ? RunbookDirectory(path: place.directory).names : names
     if names.isEmpty { throw CommandError.noSuchRunbook("", directory: place.directory, known: []) }
     for name in names {
       let result = try await TestedRunbook(
-        name, in: place.directory, inventory: inventory, trial: trial)
+        name, in: place.directory, inventory: given.inventory, inputs: try given.values(),
+        real: real)
       Output.standard.write(result.lines.rendered(common.style))
       if !result.mistakes.isEmpty {
         Output.error.write(
@@ -68,6 +58,11 @@ struct TestCommand: Command {
       results.append(result)
     }
     if results.count > 1 { Output.standard.write(summary(results).rendered(common.style)) }
+    if real == nil, results.allSatisfy(\.isPassed) {
+      let name = self.names.count == 1 ? Commands.quoted(self.names[0]) : "NAME"
+      let hint = Line("To run the code for real, on throwaway hosts:  ").ending(with: "reprise test \(name) --image IMAGE")
+      Output.standard.write(hint.rendered(common.style))
+    }
     if let junit { try TextFile.write(JUnitReport(results).text, to: junit) }
     if results.contains(where: { !$0.mistakes.isEmpty }) { return .runbook }
     return results.allSatisfy(\.isPassed) ? .done : .failed
@@ -81,7 +76,7 @@ struct TestCommand: Command {
     line.append((failed.isEmpty ? ShownState.done : .failed).glyph)
     line.append(" \(tests) of \(runbooks)")
     line.append(failed.isEmpty ? ": all pass" : ", failed: \(Words.list(failed, most: 20))")
-    if on == nil { line.append(" (simulated, no code ran)") }
+    if !trial.isReal { line.append(" (simulated, no code ran)") }
     return [line]
   }
 }

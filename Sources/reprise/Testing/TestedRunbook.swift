@@ -4,6 +4,7 @@ import RunbookLanguage
 import RunbookRehearsal
 import RunbookReport
 import RunbookSystem
+import RunbookTrial
 
 /// A runbook with the results of its tests.
 struct TestedRunbook {
@@ -13,6 +14,9 @@ struct TestedRunbook {
     /// All findings, including the reasons why a test could not start.
     var findings: [RehearsalFinding]
     var milliseconds: Int
+    var trial: Trial.Result?
+    /// The runbook has no test file.
+    var isImplied: Bool = false
 
     var errors: [RehearsalFinding] { findings.filter(\.isError) }
   }
@@ -28,22 +32,26 @@ struct TestedRunbook {
 
   var isPassed: Bool { mistakes.isEmpty && tests.allSatisfy(\.errors.isEmpty) }
 
-  /// - Parameter trial: set to test on real hosts instead of simulated ones.
+  /// - Parameters:
+  ///   - inputs: they replace those of each test.
+  ///   - real: set to test on real hosts instead of simulated ones.
   @MainActor init(
-    _ runbook: String, in directory: String, inventory override: String?,
-    trial: HostTrial.Manner? = nil
+    _ runbook: String, in directory: String, inventory override: String?, inputs: [String: String],
+    real: RealTests?
   ) async throws {
     let (directory, file) = try RunbookDirectory.find(runbook, in: directory)
     name = SourceFile(name: file, text: "").stem
-    isOnHosts = trial != nil
-    let loaded: RunbookDirectory.Loaded
-    let cases: [TestCase]
+    isOnHosts = real != nil
+    var loaded: RunbookDirectory.Loaded
+    var cases: [TestCase]
+    let isImplied: Bool
     do throws(CommandError) {
       loaded = try directory.load(file)
       let path = Path.join(Path.join(directory.path, "tests"), name + ".test")
       let tests = TextFile.exists(path) ? try TextFile.read(path).normalized : nil
       let own = tests.flatMap { TestCompiler.inventory(of: $0) }
       inventory = override ?? own.map { Path.join(Path.directory(of: path), $0) }
+      isImplied = tests == nil
       cases = try Self.compile(tests, for: loaded, inventory: inventory)
     } catch {
       guard case .mistakes(let found) = error else { throw error }
@@ -51,39 +59,65 @@ struct TestedRunbook {
       return
     }
     plan = loaded.plan
-    if let trial { try HostTrial.agree(to: loaded.plan, trial) }
+    for position in cases.indices { cases[position].inputs.merge(inputs) { $1 } }
+    if let real {
+      try real.agree(to: loaded.plan)
+      cases = Self.forRealHosts(cases, loaded.plan)
+    } else if isImplied {
+      let invented = InventedInputs(loaded, given: inputs, inventory: inventory)
+      (loaded, cases[0].inputs) = (invented.loaded, invented.values)
+    }
     let clock = SystemClock()
-    for test in cases where trial == nil || test.fitsRealHosts {
+    for test in cases {
       let start = clock.now().milliseconds
       var result = Test(
-        test: test, findings: Self.missingInputs(test, loaded.plan), milliseconds: 0)
-      if let trial, result.findings.isEmpty {
-        result.findings = try await HostTrial.findings(of: test, loaded, trial)
-      } else if result.findings.isEmpty {
+        test: test, findings: missingInputs(test, loaded.plan), milliseconds: 0, isImplied: isImplied)
+      if result.findings.isEmpty {
         let binding: Binding
         do throws(CommandError) {
-          binding = try RunbookDirectory.bind(loaded, inventory: inventory, inputs: test.inputs)
+          binding = try RunbookDirectory.bind(loaded, inventory: real?.options.on ?? inventory, inputs: test.inputs)
             .binding
         } catch {
           guard case .mistakes(let found) = error else { throw error }
           mistakes += found
           continue
         }
-        let examination = try await Examination(Rehearsal(test, loaded.plan, binding))
-        coverage.formUnion(examination.coverage)
-        result.findings = examination.findings
-        result.examination = examination
+        if let real {
+          result.trial = try await real.run(test, of: loaded, on: binding)
+          result.findings = result.trial?.findings ?? []
+        } else {
+          let invented = try await InventedOutputs(for: test, isWritten: !isImplied, loaded.plan, binding)
+          let examination = try await Examination(Rehearsal(invented.test, loaded.plan, binding))
+          coverage.formUnion(examination.coverage)
+          result.findings = examination.findings + [invented.warning].compactMap(\.self)
+          result.examination = examination
+        }
       }
       result.milliseconds = clock.now().milliseconds - start
       tests.append(result)
     }
   }
 
+  /// Real hosts give their own answers, so tests differ there only in what they give to the run. If none goes well,
+  /// the first lends its inputs.
+  private static func forRealHosts(_ tests: [TestCase], _ plan: Plan) -> [TestCase] {
+    var seen: Set<[String]> = []
+    let fitting = tests.filter { test in
+      let given = test.inputs.map { "\($0)=\($1)" }.sorted() + test.presetAnswers(for: plan).map(\.text)
+      return test.fitsRealHosts && seen.insert(given).inserted
+    }
+    var plain = TestCase(name: impliedName, title: "all goes well", origin: plan.origin)
+    plain.inputs = tests.first?.inputs ?? [:]
+    return fitting.unlessEmpty ?? [plain]
+  }
+
+  private static let impliedName: String = "as-it-stands"
+
   /// The tests in `file`. Without a file, one default test in which everything works.
   private static func compile(
     _ file: SourceFile?, for loaded: RunbookDirectory.Loaded, inventory: String?
   ) throws(CommandError) -> [TestCase] {
-    guard let file else { return [TestCase(name: "as-it-stands", origin: loaded.plan.origin)] }
+    guard let file else { return [TestCase(name: impliedName, origin: loaded.plan.origin)] }
     let (hosts, found) = try RunbookDirectory.inventory(
       of: loaded.plan, sources: loaded.sources, override: inventory, runsAnsible: true)
     if found.contains(where: \.isError) { throw .mistakes(found) }
@@ -93,11 +127,12 @@ struct TestedRunbook {
     return tests
   }
 
-  private static func missingInputs(_ test: TestCase, _ plan: Plan) -> [RehearsalFinding] {
+  private func missingInputs(_ test: TestCase, _ plan: Plan) -> [RehearsalFinding] {
     plan.inputs.filter { $0.defaultValue == nil && test.inputs[$0.name] == nil }.map { input in
       RehearsalFinding(
         text: "the test gives no value for input `\(input.name)`",
-        remedy: "input \(input.name) = \(input.type == .string ? "\"…\"" : "…")")
+        remedy: isOnHosts
+          ? "add --input \(input.name)=…" : "input \(input.name) = \(input.type == .string ? "\"…\"" : "…")")
     }
   }
 
@@ -111,10 +146,14 @@ struct TestedRunbook {
       advice[finding.text, default: (finding, [])].steps.formUnion(
         [finding.step].compactMap(\.self))
     }
-    if !advice.isEmpty { lines.append(Line("  Not safe to interrupt:")) }
+    if !advice.isEmpty {
+      let isOfInterruptions = !isOnHosts && advice.values.allSatisfy { !$0.steps.isEmpty }
+      lines.append(Line(isOfInterruptions ? "  Not safe to interrupt:" : "  Warnings:"))
+    }
     for (finding, steps) in advice.values.sorted(by: { $0.finding.text < $1.finding.text }) {
       var shown = finding
-      shown.step = Words.list(steps.sorted(), most: 12)
+      shown.step = steps.isEmpty ? nil : Words.list(steps.sorted(), most: 12)
+      if steps.count > 1 { shown.details = [] }
       lines += Self.lines(shown, .inDoubt)
     }
     return lines + uncovered
@@ -124,7 +163,8 @@ struct TestedRunbook {
     var line = Line()
     line.append((test.errors.isEmpty ? ShownState.done : .failed).glyph)
     line.append(" \(name)", .strong)
-    line.append("  \(test.test.title ?? test.test.name)")
+    if !test.isImplied { line.append("  \(test.test.title ?? test.test.name)") }
+    if let trial = test.trial { line.append("  " + trial.place) }
     if !isOnHosts { line.append("  simulated, no code ran") }
     if let examination = test.examination, examination.interruptions > 0 {
       var text = "; interrupted \(Words.count(examination.interruptions, "time"))"
@@ -133,15 +173,7 @@ struct TestedRunbook {
       }
       line.append(text, .quiet)
     }
-    return [line] + test.errors.flatMap { Self.lines($0, .failed) } + missingFile(test)
-  }
-
-  /// Says which test file to write, if the default test lacked a value.
-  private func missingFile(_ test: Test) -> [Line] {
-    guard !isOnHosts, test.test.origin == plan?.origin,
-      test.examination?.interruptions ?? 0 == 0
-    else { return [] }
-    return [Line("    set it in tests/\(name).test: test NAME { … } (\(Documents.rehearsing))")]
+    return [line] + test.errors.flatMap { Self.lines($0, .failed) } + (test.trial?.notes ?? []).map { Line("  " + $0, .quiet) }
   }
 
   private static func lines(_ finding: RehearsalFinding, _ state: ShownState) -> [Line] {
@@ -151,8 +183,8 @@ struct TestedRunbook {
     if let step = finding.step { line.append(step + ": ", .strong) }
     line.append(finding.text)
     if let origin = finding.origin { line.append("  " + origin.place, .quiet) }
-    guard let remedy = finding.remedy else { return [line] }
-    return [line, Line("      " + remedy, .quiet)]
+    return [line] + finding.details.map { Line("      " + $0) }
+      + (finding.remedy?.pieces(between: "\n") ?? []).map { Line("      " + $0, .quiet) }
   }
 
   private var uncovered: [Line] {
@@ -166,64 +198,5 @@ struct TestedRunbook {
     ].filter { !$0.1.isEmpty }.map { what, names in
       Line("  \(what) that no test runs: \(Words.list(names, most: 8))", .quiet)
     }
-  }
-}
-
-/// The results as CI systems read them.
-struct JUnitReport {
-  private let results: [TestedRunbook]
-
-  init(_ results: [TestedRunbook]) { self.results = results }
-
-  var text: String {
-    var text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n"
-    for result in results {
-      let failures = result.tests.count { !$0.errors.isEmpty }
-      let errors = result.mistakes.isEmpty ? 0 : 1
-      let count = result.tests.count + errors
-      text +=
-        "  <testsuite name=\"\(Self.escaped(result.name))\" tests=\"\(count)\" "
-        + "failures=\"\(failures)\" errors=\"\(errors)\">\n"
-      if errors > 0 {
-        text += testCase(result.name, "compiles", 0) + ">\n"
-        text += element("error", DiagnosticRenderer.render(result.mistakes)) + "    </testcase>\n"
-      }
-      for test in result.tests {
-        text += testCase(result.name, test.test.name, test.milliseconds) + ">\n"
-        if !test.errors.isEmpty { text += element("failure", Self.text(test.errors)) }
-        let advice = test.findings.filter { !$0.isError }
-        if !advice.isEmpty {
-          text += "      <system-out>\(Self.escaped(Self.text(advice)))</system-out>\n"
-        }
-        text += "    </testcase>\n"
-      }
-      text += "  </testsuite>\n"
-    }
-    return text + "</testsuites>\n"
-  }
-
-  private func testCase(_ runbook: String, _ name: String, _ milliseconds: Int) -> String {
-    let digits = String(milliseconds % 1000)
-    let fraction = String(repeating: "0", count: 3 - digits.count) + digits
-    return "    <testcase classname=\"\(Self.escaped(runbook))\" name=\"\(Self.escaped(name))\" "
-      + "time=\"\(milliseconds / 1000).\(fraction)\""
-  }
-
-  private func element(_ name: String, _ text: String) -> String {
-    let first = text.split(separator: "\n").first.map(String.init) ?? ""
-    return "      <\(name) message=\"\(Self.escaped(first))\">\(Self.escaped(text))</\(name)>\n"
-  }
-
-  private static func text(_ findings: [RehearsalFinding]) -> String {
-    findings.map { finding in
-      (finding.step.map { $0 + ": " } ?? "") + finding.text
-        + (finding.remedy.map { "\n  " + $0 } ?? "")
-    }.joined(separator: "\n")
-  }
-
-  private static func escaped(_ text: String) -> String {
-    text.pieces(between: "\n").map {
-      Printable.text($0).escaping(["&": "&amp;", "<": "&lt;", ">": "&gt;", "\"": "&quot;"])
-    }.joined(separator: "\n")
   }
 }

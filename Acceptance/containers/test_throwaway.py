@@ -1,0 +1,141 @@
+"""`reprise test --image` on a BusyBox image. The examples, with systemd, are a unit of `make soak`."""
+
+import re
+import shlex
+import shutil
+import subprocess
+
+import engines
+import pytest
+from engine_image import BUSYBOX
+from served import ROOT, eventually
+from throwaway import Bench
+
+IMAGE = "web-host"
+
+
+@pytest.fixture(scope="module")
+def engine():
+    with engines.podman() as engine:
+        engine.start("model")
+        engine.sh("model", "echo hello >/etc/motd; mkdir -p /srv/a/b; echo old >/srv/a/b/deep")
+        engine.client("commit", '--change=CMD ["sh"]', "model", IMAGE)
+        engine.remove("model")
+        yield engine
+
+
+@pytest.fixture
+def bench(engine):
+    bench = Bench(engine, IMAGE)
+    yield bench
+    assert bench.leftovers() == []
+    assert not list(bench.home.glob("reprise-test-*"))
+
+
+def test_the_guide(bench):
+    page = (ROOT / "docs/guide/throwaway.md").read_text()
+    name, text, command, shown = re.search(
+        r"(?s)`(\S+)`:\n\n````runbook\n(.*?)````.*?\$ reprise test (.*?)\n…\n(.*?)…", page
+    ).groups()
+    bench.hosts(3)
+    bench.write(name, text)
+    assert shown in bench.reprise(*shlex.split(command), status=1)
+
+
+def test_a_file_of_the_image_is_compared_with_its_original(bench):
+    step = "step s on web { run `mv /srv/a /srv/x` rollback `mv /srv/x /srv/a; %s` }"
+    bench.test(step % "true", status=0)
+    assert "- old\n    + new" in bench.test(step % "echo new >/srv/a/b/deep", status=1)
+
+
+def test_a_port_counts_unless_it_is_ignored_by_the_printed_pattern(bench):
+    step = "step s on web { run `httpd -p 8080 -h /srv` rollback `true` }"
+    [pattern] = re.findall(r"--ignore (\S+)", bench.test(step, status=1))
+    assert pattern == "port:tcp/8080"
+    bench.test(step, "--ignore", pattern, status=0)
+
+
+def test_an_action_that_claims_so_is_repeated(bench):
+    step = "step s on web { run `echo 1 %s/srv/f` rollback `rm /srv/f` if interrupted rerun }"
+    bench.test(step % "$(cat /proc/uptime) >", status=0)
+    assert "+ 1" in bench.test(step % ">>", status=1)
+
+
+def test_a_large_group_is_reduced_and_its_hosts_reach_each_other(bench):
+    bench.hosts(50)
+    steps = """step serve on web { run `httpd -p 80 -h /etc` rollback `killall httpd` }
+    rolling web by 20 {
+      step one { check `test $(echo $web | wc -w) = 1` }
+      step both on web { check `wget -qO- "http://$host_address/motd" http://web-3/motd` }
+    }
+    step few { check `test "$web" = "web-1 web-2 web-3"` }"""
+    bench.test(steps, status=0)
+
+
+def test_nothing_real_is_reachable(bench, engine):
+    bench.write("private", "real-home")
+    bench.write("runbooks/token", "real-file")
+    bench.write("runbooks/.env", "real-hidden")
+    bench.write("runbooks/page", "public")
+    bench.variables.update(TOKEN="real-variable", http_proxy="http://real-proxy")
+    # The mock serves every address of the operator's machine, and logs each request.
+    engine.machine.run("ip", "address", "replace", "10.200.0.1/32", "dev", "lo")
+    engine.machine.spawn(shutil.which("busybox"), "httpd", "-fvp", "8099", "-h", bench.home)
+    engine.machine.until(engine.machine.run, "curl", "-fs", "http://10.200.0.1:8099/private")
+    log = engine.machine.state / "busybox.log"
+    requests = log.read_text()
+    closed = f"""check ```
+        for address in 127.0.0.1 10.200.0.1 $(echo $web_addresses | sed 's/[0-9]*$/1/'); do
+          if {BUSYBOX} nc -w 1 $address 8099 </dev/null; then exit 1; fi
+        done
+        test -z "$(ip route | grep default)$(ip -6 address show dev eth0)"
+        test -z "$(env | grep real-)$(grep -rs 'real-[hf]' /runbooks/.e* /runbooks/token {bench.home})"
+        test "$(echo "$one $two $three $four" | grep -c real-)" = 0
+      ```"""
+    bench.test(
+        f"""secret one from env "TOKEN"
+        secret two from file "token"
+        secret three from command `touch {bench.home}/asked; cat {bench.home}/private`
+        secret four from prompt
+        report "{bench.home}/report.md"
+        step here {{ {closed} }}
+        step there on web {{ {closed} }}
+        step link {{ run `ln -s / out; mkdir -p {bench.home}` no rollback "a way out" }}
+        step up on web {{ upload "page" to "/srv/page" check `grep public /srv/page` }}
+        step down on web {{ download "/etc/motd" to "out{bench.home}/$host" }}""",
+        status=0,
+    )
+    assert log.read_text() == requests
+    assert {path.name for path in bench.home.iterdir()} == {"private", "runbooks", "out.xml"}
+    step = f'step up on web {{ upload "{bench.home}/private" to "/srv/page" }}'
+    assert bench.test(step, status=1).startswith("up: ")
+
+
+def test_the_containers_go_after_a_kill(bench, engine):
+    steps = "step s on web { run `touch /srv/began; sleep 600` rollback `true` }"
+    bench.write("runbooks/work.runbook", f"runbook work {{ {steps} }}")
+    process = bench.start("work", f"--image={IMAGE}")
+    [name] = eventually(lambda: [name for name in bench.leftovers() if name.endswith("web-1")])
+    engine.machine.until(engine.sh, name, "test -e /srv/began")
+    process.kill()
+    process.communicate()
+    eventually(lambda: not bench.leftovers())
+
+
+def test_failed_hosts_are_kept_until_the_printed_command_removes_them(bench, engine):
+    steps = "step s on web { run `echo 1 >/srv/left` rollback `true` }"
+    bench.write("runbooks/work.runbook", f"runbook work {{ {steps} }}")
+    said = bench.reprise("work", f"--image={IMAGE}", "--keep", status=1)
+    assert engine.sh(re.search(r"exec -it (\S+web-1)", said)[1], "cat /srv/left") == "1\n"
+    command = re.search(r"podman ps .*", said)[0]
+    subprocess.run([*engine.machine.enter, "sh", "-c", command], env=bench.variables, check=True)
+
+
+def test_a_missing_image_or_podman_is_one_message(bench):
+    bench.write("runbooks/work.runbook", "runbook work { step s on web { check `true` } }")
+    assert "podman pull absent" in bench.reprise("--image=absent", status=64)
+    (bench.home / "bin").mkdir()
+    for tool in ("env", "nsenter", "setpriv"):
+        (bench.home / "bin" / tool).symlink_to(shutil.which(tool))
+    bench.variables["PATH"] = str(bench.home / "bin")
+    assert "not installed" in bench.reprise(f"--image={IMAGE}", status=64)

@@ -1,0 +1,42 @@
+"""The shipped examples pass `reprise test --image`, with systemd, nginx, HAProxy and PostgreSQL."""
+
+import engines
+import pytest
+from engine_machine import run
+from served import ROOT
+from throwaway import Bench
+
+EXAMPLES = ROOT / "runbooks/examples"
+pytestmark = pytest.mark.soak
+
+
+@pytest.fixture(scope="module")
+def bench():
+    with engines.podman() as engine:
+        engine.load(run(ROOT / "lab/examples-image", timeout=1800).strip())
+        yield Bench(engine, "examples")
+
+
+def test_every_example_passes(bench):
+    said = bench.reprise(f"--runbooks={EXAMPLES}", "--image=examples", status=0)
+    print(said)
+    assert said.count(" throwaway host") >= len(list(EXAMPLES.glob("*.runbook"))) - 1
+
+
+def test_a_stopped_service_an_acl_and_a_forgotten_reload_are_found(bench):
+    failure = bench.test(
+        """step stop on web { run `systemctl stop cron` rollback `true` }
+        step share on web { run `setfacl -m u:ada:r /etc/motd` rollback `true` }
+        step page on web {
+          run ```
+            echo 'server { listen 80; server_name new; return 200 fresh; }' >/etc/nginx/conf.d/new.conf
+            systemctl reload nginx
+          ```
+          check `curl -fsH 'Host: new' localhost` says "fresh" within 10s
+          rollback `rm /etc/nginx/conf.d/new.conf`
+        }""",
+        "--stops=0",
+        status=1,
+    )
+    blamed = {line.split(":")[0] for line in failure.splitlines() if not line.startswith(" ")}
+    assert blamed == {"stop", "share", "page"}

@@ -1,0 +1,61 @@
+"""`reprise test --image`, beside a Podman that has namespaces of its own."""
+
+import os
+import subprocess
+import tempfile
+from pathlib import Path
+from xml.etree import ElementTree
+
+from engine_machine import PATH
+
+SITE = 'inventory "hosts.csv"\nhosts web where role == "web"\n'
+
+
+class Bench:
+    """An operator's home with runbooks in it, and an inventory whose addresses are never used."""
+
+    def __init__(self, engine, image):
+        self.engine, self.image = engine, image
+        self.home = Path(tempfile.mkdtemp(dir=engine.machine.state))
+        self.variables = {"PATH": PATH, "HOME": str(self.home), "TMPDIR": str(self.home)}
+        self.write("runbooks/site.runbook", SITE)
+        self.hosts(1)
+
+    def write(self, name, text):
+        path = self.home / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+
+    def hosts(self, count):
+        rows = "".join(f"web-{n},127.0.9.{n},web\n" for n in range(1, count + 1))
+        self.write("runbooks/hosts.csv", "name,address,role\n" + rows)
+
+    def start(self, *words):
+        command = ["env", f"--chdir={self.home}", os.environ["REPRISE"], "test", *words]
+        return subprocess.Popen(
+            [*self.engine.machine.enter, *command],
+            env=self.variables,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
+
+    def reprise(self, *words, status):
+        process = self.start(*words)
+        said = process.communicate(timeout=1800)[0]
+        assert process.returncode == status, said
+        return said
+
+    def test(self, steps, *options, status):
+        """The text of the failure in JUnit; of a test that passes, its notes."""
+        self.write("runbooks/work.runbook", f"runbook work {{\n{steps}\n}}\n")
+        self.reprise("work", f"--image={self.image}", "--junit=out.xml", *options, status=status)
+        results = ElementTree.parse(self.home / "out.xml")
+        return results.find(".//failure" if status else ".//system-out").text
+
+    def leftovers(self):
+        """Containers and networks."""
+        names = self.engine.client("ps", "--all", "--format={{.Names}}").split()
+        networks = self.engine.client("network", "ls", "--format={{.Name}}").split()
+        return [name for name in names + networks if name.startswith("reprise-test-")]

@@ -1,0 +1,52 @@
+import RunbookCore
+import RunbookReport
+
+extension HostChange {
+  private static let mostLines: Int = 8
+
+  /// What differs, in one line, then the diff of a text file.
+  var lines: [String] { ["\(Printable.text(item.name))  \(summary)"] + diff.map { "  " + $0 } }
+
+  private var summary: String {
+    let isPort = item.name.hasPrefix("port:")
+    guard let before else { return item.isFile ? "is new" : isPort ? "listens now" : "runs now" }
+    guard let after else {
+      return item.isFile ? "is missing" : isPort ? "no longer listens" : "no longer runs"
+    }
+    guard before.kind == after.kind else { return "\(before.noun) → \(after.noun)" }
+    let showsContent = isPort || after.kind == "l"
+    let parts = [
+      ("mode", before.mode, after.mode), ("owner", before.owner, after.owner),
+      ("ACL", before.acl, after.acl),
+      (
+        isPort ? "address" : "link", showsContent ? before.content : "",
+        showsContent ? after.content : ""
+      ),
+    ].filter { $0.1 != $0.2 }.map { name, old, new in
+      Printable.text("\(name) \(old.isEmpty ? "none" : old) → \(new.isEmpty ? "none" : new)")
+    }
+    let isRewritten = !showsContent && before.content != after.content
+    return (parts + (isRewritten ? ["has other content"] : [])).joined(separator: ", ")
+  }
+
+  private var diff: [String] {
+    guard let old = before?.text, let new = after?.text else { return [] }
+    let changes = new.difference(from: old)
+    let lines = (changes.removals + changes.insertions).map { change in
+      switch change {
+      case .remove(_, let text, _): "- " + text
+      case .insert(_, let text, _): "+ " + text
+      }
+    }
+    let shown = lines.prefix(Self.mostLines).map {
+      Printable.head(of: Printable.text($0), width: 160)
+    }
+    return shown + (lines.count > shown.count ? ["… \(lines.count) lines in total"] : [])
+  }
+}
+
+extension ItemState {
+  fileprivate var noun: String {
+    ["-": "file", "d": "directory", "l": "link"][kind] ?? "special file"
+  }
+}

@@ -1,0 +1,151 @@
+import RunbookCore
+import RunbookEngine
+
+/// A shell on a host that keeps its functions between calls.
+protocol HostShell: Sendable {
+  /// What the code prints on its standard output.
+  func run(_ code: String) async throws(TrialError) -> [UInt8]
+}
+
+/// Follows the files, services and ports of one host from snapshot to snapshot.
+///
+/// Each snapshot lists all files, but reads only those that were touched since the last. A container's files count as
+/// those of its image until they are touched, so most of them are never read at all.
+actor Survey {
+  /// Where a container has come from.
+  struct Image: Sendable {
+    /// In a container that nothing changes.
+    let shell: any HostShell
+    /// On an overlay: a time before the container was made, in seconds.
+    let since: Int?
+  }
+
+  private struct Known {
+    var entry: SurveyReply.Entry
+    /// Nil while it is the image's file, and has not been read.
+    var state: ItemState?
+  }
+
+  let host: Target
+  private let shell: any HostShell
+  private let image: Image?
+  private let places: [String]
+  private let excuses: Excuses
+  private var files: [String: Known] = [:]
+  private var activity: [String: ItemState] = [:]
+  /// The directories whose entries in the image are among `files`.
+  private var opened: Set<String> = []
+  private var hasLooked: Bool = false
+  private var roomForTexts: Int = 16 << 20
+  /// The kinds of records that the host has sent. They tell what could be compared.
+  private(set) var kinds: Set<String> = []
+
+  /// Larger files are compared by size and time.
+  private static let mostHashed: Int = 256 << 20
+  private static let mostText: Int = 64 << 10
+
+  /// Defines the functions that a survey calls.
+  static let prelude: String = String(decoding: HostScripts.survey, as: UTF8.self)
+
+  init(_ host: Target, shell: any HostShell, image: Image?, places: [String], excuses: Excuses) {
+    (self.host, self.shell, self.image) = (host, shell, image)
+    (self.places, self.excuses) = (places.map { $0.hasPrefix("/") ? $0 : "./" + $0 }, excuses)
+  }
+
+  /// Takes a snapshot, and returns what has changed since the last. The first returns nothing.
+  func look() async throws(TrialError) -> [HostChange] {
+    let now = try await ask(
+      shell,
+      Self.calls("reprise_list '\(image?.since.map(String.init) ?? "")'", places)
+        + "reprise_activity")
+    guard !now.entries.isEmpty || hasLooked else {
+      throw .incomparable(
+        host, "nothing is at \(places.joined(separator: ", ")), or find and stat are missing")
+    }
+    kinds.formUnion(now.kinds)
+    try await learnImage(
+      of: now.entries.filter { $0.value.state.isDirectory && !$0.value.isClosed }.keys)
+
+    let touched = now.entries.filter { path, entry in files[path]?.entry.isSame(as: entry) != true }
+    let paths = Array(touched.keys) + files.keys.filter { now.entries[$0] == nil }
+    let states = try await read(touched, with: shell)
+    var originals: [String: ItemState] = [:]
+    if let image, hasLooked {
+      let unread = paths.compactMap { path in
+        files[path].flatMap { $0.state == nil ? (path, $0.entry) : nil }
+      }
+      originals = try await read(Dictionary(uniqueKeysWithValues: unread), with: image.shell)
+    }
+
+    var changes = paths.map { change($0, files[$0]?.state ?? originals[$0], states[$0]) }
+    changes += Set(activity.keys).union(now.activity.keys).map {
+      change($0, activity[$0], now.activity[$0])
+    }
+    for path in paths { files[path] = touched[path].map { Known(entry: $0, state: states[path]) } }
+    activity = now.activity
+    defer { hasLooked = true }
+    return hasLooked ? changes.filter { $0.before != $0.after } : []
+  }
+
+  private func change(_ name: String, _ before: ItemState?, _ after: ItemState?) -> HostChange {
+    HostChange(item: HostItem(host: host, name: name), before: before, after: after)
+  }
+
+  private func learnImage(of directories: some Sequence<String>) async throws(TrialError) {
+    let new = directories.filter { !opened.contains($0) }
+    guard let image, !new.isEmpty else { return }
+    opened.formUnion(new)
+    for (path, entry) in try await ask(image.shell, Self.calls("reprise_children", new)).entries
+    where files[path] == nil {
+      files[path] = Known(entry: entry)
+    }
+  }
+
+  private func read(
+    _ entries: [String: SurveyReply.Entry], with shell: any HostShell
+  ) async throws(TrialError) -> [String: ItemState] {
+    let wanted = entries.filter { $0.value.state.kind != "l" && excuses.reason(for: $0.key) == nil }
+    let hashed = wanted.filter {
+      $0.value.state.kind == "-" && $0.value.state.size <= Self.mostHashed
+    }
+    // `/etc` sorts early, so it gets its diffs even if the room runs out.
+    let shown = hashed.sorted { $0.key < $1.key }.filter { path, entry in
+      guard isShown(path, entry.state) else { return false }
+      roomForTexts -= entry.state.size
+      return true
+    }
+    let code =
+      Self.calls("reprise_sums", hashed.keys) + Self.calls("reprise_texts", shown.map(\.key))
+      + (kinds.contains("getfacl") ? Self.calls("reprise_acls", wanted.keys) : "")
+    let reply = code.isEmpty ? SurveyReply([]) : try await ask(shell, code)
+    var states = entries.mapValues(\.state)
+    for (path, entry) in entries {
+      states[path]?.acl = reply.acls[path] ?? ""
+      guard entry.state.kind == "-" else { continue }
+      states[path]?.content = reply.sums[path] ?? "\(entry.state.size) bytes of \(entry.modified)"
+      states[path]?.text = entry.state.size == 0 ? [] : reply.texts[path]
+    }
+    return states
+  }
+
+  /// On a host that is no container of ours, a file that not everybody may read could hold a real secret.
+  private func isShown(_ path: String, _ file: ItemState) -> Bool {
+    let isPublic = Int(file.mode, radix: 8).map { $0 & 4 != 0 } ?? false
+    return file.size <= min(Self.mostText, roomForTexts) && !Excuses.isLog(path)
+      && (isPublic || image != nil)
+  }
+
+  private func ask(_ shell: any HostShell, _ code: String) async throws(TrialError) -> SurveyReply {
+    let reply = SurveyReply(try await shell.run(code))
+    if let problem = reply.problem { throw .incomparable(host, problem) }
+    return reply
+  }
+
+  /// As many calls as it takes to keep each within the system's limit on arguments.
+  private static func calls(_ function: String, _ paths: some Sequence<String>) -> String {
+    let words = paths.map(ShellQuoting.word)
+    return stride(from: 0, to: words.count, by: 200).map { start in
+      ([function] + words[start...].prefix(200)).joined(separator: " ") + "\n"
+    }.joined()
+  }
+}

@@ -1,0 +1,110 @@
+import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookSystem
+
+/// The container that stands in for this machine: uploads come from it, downloads go to it, and secrets are read in it.
+struct LocalHost: Sendable {
+  private let shell: any HostShell
+  /// Where this process sees the container's files.
+  private let root: String
+  private let plan: Plan
+  private let binding: Binding
+  private let reading: LocalFileReading = LocalFileReading()
+
+  init(_ container: String, _ shell: any HostShell, _ plan: Plan, _ binding: Binding)
+    async throws(TrialError)
+  {
+    let process = try await Podman.run(["inspect", "--format={{.State.Pid}}", container])
+    guard let number = Int(process), number > 1 else {
+      throw .incomparable(.local, "its container has ended")
+    }
+    (root, self.shell, self.plan, self.binding) = ("/proc/\(number)/root", shell, plan, binding)
+  }
+
+  /// The container resolves the path's links. From here, an absolute one would lead to this machine's own files.
+  private func outside(_ path: String) async -> String? {
+    let code = """
+      reprise_path=\(ShellQuoting.word(path)) reprise_rest=
+      until [ -e "${reprise_path:=/}" ] || [ -L "$reprise_path" ]; do
+        reprise_rest=/${reprise_path##*/}$reprise_rest reprise_path=${reprise_path%/*}
+      done
+      [ -e "$reprise_path" ] && printf %s "$(readlink -f "$reprise_path")$reprise_rest"
+      """
+    guard path.hasPrefix("/"), let bytes = try? await shell.run(code),
+      bytes.first == UInt8(ascii: "/")
+    else { return nil }
+    let real = String(decoding: bytes, as: UTF8.self)
+    if real.split(separator: "/").contains("..") { return nil }
+    return root + real + (path.hasSuffix("/") && !real.hasSuffix("/") ? "/" : "")
+  }
+
+  private func reading<Value>(
+    _ path: String, _ work: (String) async throws(LocalFileProblem) -> Value
+  ) async throws(LocalFileProblem) -> Value {
+    guard let real = await outside(path) else {
+      throw LocalFileProblem(path: path, reason: "No such file or directory")
+    }
+    do { return try await work(real) } catch {
+      throw LocalFileProblem(path: path, reason: error.reason)
+    }
+  }
+}
+
+extension LocalHost: LocalFiles {
+  func digest(of path: String) async throws(LocalFileProblem) -> FileDigest {
+    try await source(at: path).digest
+  }
+
+  func source(at path: String) async throws(LocalFileProblem) -> UploadSource {
+    try await reading(path) { (real) throws(LocalFileProblem) in try await reading.source(at: real)
+    }
+  }
+
+  func read(_ path: String, at offset: Int, count: Int) async throws(LocalFileProblem) -> [UInt8] {
+    try await reading(path) { (real) throws(LocalFileProblem) in
+      try await reading.read(real, at: offset, count: count)
+    }
+  }
+
+  func parcel(of listing: DirectoryListing, in directory: String) async throws(LocalFileProblem)
+    -> Parcel
+  {
+    try await reading(directory) { (real) throws(LocalFileProblem) in
+      try await reading.parcel(of: listing, in: real)
+    }
+  }
+
+  func download(_ source: RemoteFile, to path: String) async throws(DownloadProblem) -> FileDigest {
+    guard let real = await outside(path) else { throw .failed("\(path) can't be created") }
+    return try await reading.download(source, to: real)
+  }
+}
+
+extension LocalHost: SecretReader {
+  /// What the image provides for the secret, or else a made-up value.
+  func read(_ secret: SecretDeclaration) async -> [UInt8] {
+    let code: String
+    var key: String?
+    switch secret.source {
+    case .environment(let variable): code = "printenv " + ShellQuoting.word(variable)
+    case .file(let path, let entry):
+      (code, key) = ("cat " + ShellQuoting.word(Path.join(RunbookCopy.directory, path)), entry)
+    case .command(let command):
+      let variables = secret.variables(in: plan.environments, given: binding.inputs).map {
+        "\($0.name)=\($0.value)"
+      }
+      let words = ["timeout", "20", "env"] + variables + ["/bin/sh", "-euc", command.text]
+      code = "cd \(RunbookCopy.directory) && " + words.map(ShellQuoting.word).joined(separator: " ")
+    case .prompt: code = "false"
+    }
+    var value =
+      (try? await shell.run("reprise_value=$(\(code)) && printf %s \"$reprise_value\"")) ?? []
+    if let key {
+      let entry = EnvironmentFile.lookUp(key, in: value) { _ in nil }
+      value = if case .value(let text, _) = entry { Array(text.utf8) } else { [] }
+    }
+    return value.count >= Limits.leastSecretBytes
+      ? value : Array("made-up-\(secret.name)-for-a-test".utf8)
+  }
+}

@@ -1,0 +1,179 @@
+import RunbookCore
+import RunbookEngine
+import RunbookRehearsal
+import RunbookReport
+
+/// Turns what the rounds have seen into findings. Each difference is reported once, for the first round that shows it.
+struct TrialFindings {
+  private let index: PlanIndex
+  private let redactor: Redactor
+  private(set) var all: [RehearsalFinding] = []
+  /// The names of the items and checks that have a finding.
+  private(set) var reported: Set<String> = []
+  private(set) var excused: Timeline.Verdict = Timeline.Verdict()
+
+  private static let mostItems: Int = 6
+
+  init(_ plan: Plan, hiding redactor: Redactor) {
+    (index, self.redactor) = (PlanIndex(plan), redactor)
+  }
+
+  var hasErrors: Bool { all.contains(where: \.isError) }
+
+  mutating func add(_ finding: RehearsalFinding) {
+    var finding = finding
+    finding.details = finding.details.map(redactor.redact)
+    if !all.contains(finding) { all.append(finding) }
+  }
+
+  /// - Parameters:
+  ///   - when: the round, as in "after `drain`"; empty for the whole run.
+  ///   - usual: the whole run, which tells what differs between any two runs.
+  mutating func add(_ round: Round.Outcome, of last: Instance?, when: String, usual: Timeline) {
+    if let failure = round.failure { return add(failure, when: when) }
+    // A rollback is not to blame for what a second run of the action has done.
+    if let last, let repetition = round.repetition, add(repetition, usual: usual.results(of: last))
+    {
+      return
+    }
+    excused.noise.formUnion(round.verdict.noise)
+    excused.ignored.formUnion(round.verdict.ignored)
+    excused.kept.merge(round.verdict.kept) { first, _ in first }
+    let new = round.verdict.leftovers.filter { !reported.contains($0.change.item.name) }
+    for step in new.map(\.step).withoutRepeats {
+      add(new.filter { $0.step == step }, of: step, when: when)
+    }
+    add(round.checks, when: when, isError: true)
+  }
+
+  /// Adds the warnings of the whole run, for the checks that no round has found to be wrong.
+  mutating func warn(of whole: Round.Outcome) {
+    let workers = Set(excused.kept.values)
+    add(
+      whole.doubtfulChecks.filter { !workers.contains($0.key.task.step) }, when: "", isError: false)
+    for (path, answers) in Dictionary(grouping: whole.firstAnswers.holds, by: \.key.task.step)
+      .sorted(by: { $0.key < $1.key })
+    where index.step(path)?.changesHost == true && index.step(path)?.unless == []
+      && answers.allSatisfy(\.value)
+    {
+      add(
+        RehearsalFinding(
+          isError: false, step: path,
+          text:
+            "its `check` already passes before the action, so it proves nothing after an interruption",
+          remedy: "make the `check` test what the step changes"))
+    }
+  }
+
+  private mutating func add(_ failure: RunFailure, when: String) {
+    guard reported.insert("failure of \(failure.step ?? "")").inserted else { return }
+    let remedy =
+      failure.isRollback
+      ? "fix its `rollback`; it must work wherever the run stops"
+      : "fix the step, or give the test hosts what it needs"
+    add(
+      RehearsalFinding(
+        step: failure.step, text: failure.text + when, details: failure.details, remedy: remedy))
+  }
+
+  /// - Returns: whether the action has broken its claim.
+  private mutating func add(_ repetition: Round.Repetition, usual: [HostItem: ItemState?]) -> Bool {
+    let claim = index.step(repetition.step)?.claimToRepeat ?? ""
+    let remedy = "make the action safe to repeat, guard it with `unless`, or remove `\(claim)`"
+    if let (host, status) = repetition.statuses.filter({ $0.value != 0 }).min(by: {
+      $0.key < $1.key
+    }) {
+      let text =
+        "it has `\(claim)`, but a second run fails on \(Words.host(host)) with exit status \(status)"
+      add(RehearsalFinding(step: repetition.step, text: text, remedy: remedy))
+      return true
+    }
+    // A file with a timestamp in it differs between any two runs, but does not grow.
+    let changes = repetition.changes.filter { change in
+      guard case let other?? = usual[change.item], let first = change.before,
+        let second = change.after
+      else { return true }
+      return other == first
+        || (first.text?.count ?? first.size) != (second.text?.count ?? second.size)
+    }
+    guard !changes.isEmpty else { return false }
+    add(
+      RehearsalFinding(
+        step: repetition.step,
+        text: "it has `\(claim)`, but a second run changes \(Self.hosts(of: changes))",
+        details: Self.lines(of: changes), remedy: remedy))
+    return true
+  }
+
+  private mutating func add(_ leftovers: [Timeline.Leftover], of step: StepPath?, when: String) {
+    let changes = leftovers.map(\.change)
+    reported.formUnion(changes.map(\.item.name))
+    let hosts = Self.hosts(of: changes)
+    let (text, fix) =
+      if step == nil {
+        (
+          "something changed \(hosts) while no action was running",
+          "move the change into an action with a `rollback`"
+        )
+      } else if leftovers.allSatisfy(\.isByRollback) {
+        (
+          "its rollback changes more on \(hosts) than its action did",
+          "make its `rollback` leave this alone"
+        )
+      } else {
+        (
+          "after its rollback, \(hosts) \(Set(changes.map(\.item.host)).count > 1 ? "are" : "is") not as before",
+          "make its `rollback` restore this"
+        )
+      }
+    add(
+      RehearsalFinding(
+        step: step, text: text + when, details: Self.lines(of: changes),
+        remedy: fix + Self.hint(changes[0].item.name)))
+  }
+
+  private mutating func add(_ checks: [CheckAnswers.Question: Bool], when: String, isError: Bool) {
+    let sorted = checks.sorted { $0.key.task.description < $1.key.task.description }
+    for (question, holds) in sorted where reported.insert(question.name).inserted {
+      let hosts = sorted.filter { $0.key.check == question.check }.compactMap(\.key.task.host)
+        .withoutRepeats
+      let text =
+        (holds
+          ? "its check failed before the run, and still holds"
+          : "its check held before the run, but fails")
+        + " after the rollback" + (hosts.isEmpty ? "" : " on " + Words.list(hosts)) + when
+      let fix =
+        isError
+        ? "make the rollback restore what it tests; after a file change, `apply` reloads a service both ways"
+        : "a `no rollback` step may be the cause; if that step reloads a changed file, use `apply` instead"
+      add(
+        RehearsalFinding(
+          isError: isError, step: question.task.step, text: text,
+          details: [Printable.text(question.check.text)],
+          remedy: fix + Self.hint(question.name)))
+    }
+  }
+
+  private static func hint(_ name: String) -> String {
+    "\nif it does not matter:  --ignore "
+      + Printable.text(ShellQuoting.word(Excuses.pattern(for: name)))
+  }
+
+  private static func hosts(of changes: [HostChange]) -> String {
+    Words.list(Set(changes.map(\.item.host)).sorted().map { $0.name ?? "the local host" })
+  }
+
+  /// One host's example of each item, without what is inside a directory that has come or gone.
+  private static func lines(of changes: [HostChange]) -> [String] {
+    var shown: [HostChange] = []
+    var hidden = 0
+    for change in changes where change.item.name != shown.last?.item.name {
+      let isInside = shown.contains {
+        ($0.before == nil || $0.after == nil) && change.item.name.hasPrefix($0.item.name + "/")
+      }
+      if isInside { continue }
+      if shown.count < mostItems { shown.append(change) } else { hidden += 1 }
+    }
+    return shown.flatMap(\.lines) + (hidden > 0 ? ["… and \(hidden) more"] : [])
+  }
+}

@@ -1,0 +1,64 @@
+import RunbookCore
+import RunbookEngine
+
+/// Where a trial runs: on the user's test hosts, or on throwaway hosts.
+protocol TrialSite: Sendable {
+  /// The hosts for a round. Throwaway hosts are new each time.
+  func hosts() async throws(TrialError) -> TrialHosts
+  /// Ends the connections, and removes the hosts and the state unless they are kept.
+  ///
+  /// - Returns: for what is kept, the commands that reach it.
+  func close(keeping: Bool) async -> [String]
+}
+
+/// Everything that a run touches. A round has no other way to the world.
+struct TrialHosts: Sendable {
+  let plan: Plan
+  let binding: Binding
+  let transport: any Transport
+  let files: any LocalFiles
+  let secrets: any SecretReader
+  let store: any RunStore
+  let surveys: [Survey]
+  /// The runbook's files, and the options that a later `reprise rollback` needs.
+  var sources: [String: String] = [:]
+  var connection: [String] = []
+
+  /// Takes a snapshot of all hosts.
+  func look() async throws(TrialError) -> [HostChange] {
+    try await surveys.concurrentMap { (survey) throws(TrialError) in try await survey.look() }
+      .flatMap(\.self)
+  }
+
+  /// Takes snapshots until two agree, for a process that was started but has not got going yet.
+  func lookUntilQuiet(for pause: Duration, _ excuses: Excuses) async throws(TrialError)
+    -> [HostChange]
+  {
+    var all = try await look()
+    for _ in 0..<10 {
+      try? await Task.sleep(for: pause)
+      let more = try await look()
+      all += more
+      if more.allSatisfy({ excuses.reason(for: $0) != nil }) { break }
+    }
+    return all
+  }
+}
+
+extension Array where Element: Sendable {
+  /// Waits for all, also after an error.
+  func concurrentMap<Mapped: Sendable>(
+    _ transform: @escaping @Sendable (Element) async throws(TrialError) -> Mapped
+  ) async throws(TrialError) -> [Mapped] {
+    let tasks = map { element in
+      Task { () -> Result<Mapped, TrialError> in
+        do throws(TrialError) { return .success(try await transform(element)) } catch {
+          return .failure(error)
+        }
+      }
+    }
+    var results: [Result<Mapped, TrialError>] = []
+    for task in tasks { results.append(await task.value) }
+    return try results.map { (result) throws(TrialError) in try result.get() }
+  }
+}

@@ -1,0 +1,158 @@
+import RunbookApp
+import RunbookCore
+import RunbookEngine
+import RunbookRehearsal
+import RunbookReport
+
+/// Tests a runbook on real hosts, in rounds: the whole run first, then the run up to each step, then runs that are
+/// killed and resumed. Each round is rolled back, and must leave the hosts as it found them.
+package struct Trial {
+  package enum Place: Sendable {
+    case throwaway(image: String, keepsFailed: Bool)
+    /// - Parameter connection: the options that reach the hosts.
+    case own(HostAccess, connection: [String], asksSudoPassword: Bool)
+  }
+
+  package struct Options: Sendable {
+    package let place: Place
+    /// The directories whose files are compared.
+    package let directories: [String]
+    package let excuses: Excuses
+    /// After how many steps the run is stopped and rolled back, and how often it is killed.
+    package let steps: Int
+    package let kills: Int
+
+    package init(
+      place: Place, directories: [String], ignoring patterns: [String], steps: Int, kills: Int
+    ) {
+      (self.place, self.directories, self.steps, self.kills) = (place, directories, steps, kills)
+      excuses = Excuses(ignoring: patterns, places: directories)
+    }
+
+    package var isThrowaway: Bool { if case .throwaway = place { true } else { false } }
+  }
+
+  package struct Result: Sendable {
+    package var findings: [RehearsalFinding]
+    /// Where it ran, as in "on 2 throwaway hosts".
+    package var place: String
+    /// What was compared, excused, tried and left out; then how to reach what is kept.
+    package var notes: [String]
+  }
+
+  private let site: any TrialSite
+  private let test: TestCase
+  private let options: Options
+  private let progress: (String) -> Void
+  private var findings: TrialFindings
+  private var account: TrialAccount
+
+  /// - Parameter progress: gets a line as each round starts.
+  package static func run(
+    _ test: TestCase, of loaded: RunbookDirectory.Loaded, on binding: Binding, _ options: Options,
+    progress: @escaping @Sendable (String) -> Void
+  ) async throws(CommandError) -> Result {
+    var account = TrialAccount(loaded.plan, binding, options)
+    let site: any TrialSite
+    let keepsFailed: Bool
+    switch options.place {
+    case .throwaway(let image, let keeps):
+      let sample = HostSample(loaded.plan, binding, sources: Array(loaded.texts.values))
+      account.hosts = sample.binding.hosts.count
+      site = ThrowawayHosts(image, loaded, sample, options)
+      keepsFailed = keeps
+    case .own(let access, let connection, let asks):
+      site = try await OwnHosts(
+        loaded, binding, access, connection: connection, asksSudoPassword: asks, options,
+        notice: progress)
+      keepsFailed = true
+    }
+    var trial = Trial(
+      site: site, test: test, options: options, progress: progress,
+      findings: TrialFindings(loaded.plan, hiding: Redactor()), account: account)
+    do throws(TrialError) {
+      try await trial.playRounds(stopsAtError: keepsFailed)
+    } catch {
+      switch error {
+      case .incomparable(let host, let reason):
+        trial.findings.add(
+          RehearsalFinding(
+            text: "\(Words.host(host)) can't be compared: " + Printable.text(reason),
+            remedy: "a test host needs sh, find, stat and sha256sum; BusyBox will do"))
+      case .command(let error):
+        _ = await site.close(keeping: false)
+        throw error
+      }
+    }
+    let kept = await site.close(keeping: keepsFailed && trial.findings.hasErrors)
+    return Result(
+      findings: trial.findings.all, place: trial.account.place,
+      notes: trial.account.notes(trial.findings.excused) + kept)
+  }
+
+  /// - Parameter stopsAtError: the hosts must stay as the first failed round has left them.
+  private mutating func playRounds(stopsAtError: Bool) async throws(TrialError) {
+    progress("round 1: the whole run and its rollback")
+    let hosts = try await site.hosts()
+    findings = TrialFindings(hosts.plan, hiding: try await hosts.redactor())
+    let whole = try await play(nil, on: hosts)
+    findings.add(whole, of: nil, when: "", usual: whole.timeline)
+    defer { if whole.failure == nil { findings.warn(of: whole) } }
+    let schedule = TrialSchedule(
+      whole, PlanIndex(hosts.plan), steps: options.steps, kills: options.kills)
+    account.untried = schedule.candidates
+    account.hasCrossedPoint = whole.hasCrossedPoint
+    guard whole.failure?.isRollback != false, options.isThrowaway || !whole.hasCrossedPoint else {
+      return
+    }
+
+    for (number, interruption) in schedule.rounds.enumerated() {
+      if stopsAtError, findings.hasErrors { return }
+      let last: Instance? = if case .after(let step) = interruption { step } else { nil }
+      let what = last.map { "stops after `\($0.path)`" } ?? "is killed and resumed"
+      progress("round \(number + 2) of \(schedule.rounds.count + 1): the run \(what)")
+      let round = try await play(interruption, on: try await site.hosts())
+      findings.add(round, of: last, when: ", if the run \(what)", usual: whole.timeline)
+    }
+  }
+
+  private mutating func play(
+    _ interruption: Progression.Interruption?, on hosts: TrialHosts
+  ) async throws(TrialError) -> Round.Outcome {
+    let round = Round(RoundRun(hosts, test), options.excuses, interruption: interruption)
+    let outcome = try await round.play(
+      passesPoints: options.isThrowaway, reported: findings.reported)
+    var kinds: [Target: Set<String>] = [:]
+    for survey in hosts.surveys { kinds[survey.host] = await survey.kinds }
+    account.add(outcome, interruption, kinds: kinds)
+    return outcome
+  }
+}
+
+extension TrialHosts {
+  /// Masks the run's secrets in what is shown of the hosts' files.
+  fileprivate func redactor() async throws(TrialError) -> Redactor {
+    var vault = SecretVault(plan.secrets, reader: secrets)
+    do throws(SecretProblem) {
+      vault.keep(try await vault.read(Set(plan.secrets.map(\.id))))
+    } catch {
+      throw .command(.secret(error))
+    }
+    return vault.redactor
+  }
+}
+
+extension TestCase {
+  /// Whether the test can run on real hosts. Their answers can't be scripted, so everything must go well in it.
+  package var fitsRealHosts: Bool {
+    let endsWell = expectations.allSatisfy { expectation in
+      if case .ending(let ending) = expectation.subject { ending == .done } else { true }
+    }
+    return endsWell && silentHosts.isEmpty
+      && answers.allSatisfy { answer in
+        answer.isConfirmed != false
+          && [answer.requires, answer.unless, answer.checks, answer.actions, answer.rollbacks]
+            .allSatisfy(\.isEmpty)
+      }
+  }
+}

@@ -1,0 +1,120 @@
+import RunbookCore
+import RunbookReport
+
+/// What a trial has compared, excused, tried and left out. A ✓ says no more than this.
+struct TrialAccount {
+  private let plan: Plan
+  private let options: Trial.Options
+  private let allHosts: Int
+  var hosts: Int
+  /// The steps that deserve a round and have had none.
+  var untried: [Instance] = []
+  var hasCrossedPoint: Bool = false
+  private var kinds: [Target: Set<String>] = [:]
+  private var ran: Set<StepPath> = []
+  private var counts: (checks: Int, stops: Int, repeats: Int, kills: Int) = (0, 0, 0, 0)
+  private var hasCompared: Bool = false
+
+  init(_ plan: Plan, _ binding: Binding, _ options: Trial.Options) {
+    (self.plan, self.options, allHosts, hosts) = (
+      plan, options, binding.hosts.count, binding.hosts.count
+    )
+  }
+
+  mutating func add(
+    _ round: Round.Outcome, _ interruption: Progression.Interruption?, kinds: [Target: Set<String>]
+  ) {
+    self.kinds = kinds
+    ran.formUnion(round.done.map(\.path))
+    counts.checks = max(counts.checks, Set(round.firstAnswers.holds.keys.map(\.check)).count)
+    if round.repetition != nil { counts.repeats += 1 }
+    if round.failure == nil, options.isThrowaway || !round.hasCrossedPoint { hasCompared = true }
+    switch interruption {
+    case .after(let step)?:
+      counts.stops += 1
+      untried.removeAll { $0 == step }
+    case .kill?: counts.kills += 1
+    case nil: break
+    }
+  }
+
+  var place: String {
+    guard options.isThrowaway else { return "on " + Words.count(hosts, "test host") }
+    return "on " + Words.count(max(1, hosts), "throwaway host")
+      + (hosts < allHosts ? " for \(allHosts)" : "")
+  }
+
+  func notes(_ excused: Timeline.Verdict) -> [String] {
+    guard hasCompared else {
+      return hasCrossedPoint
+        ? [
+          "compared   nothing: the run has crossed a point of no return; --image tests its rollbacks"
+        ] : []
+    }
+    let rows = [
+      ("compared", compared), ("excused", self.excused(excused)), ("tried", tried),
+      ("left out", leftOut),
+    ]
+    return rows.filter { !$0.1.isEmpty }.map { label, parts in
+      label + String(repeating: " ", count: 11 - label.count) + parts.joined(separator: "; ")
+    }
+  }
+
+  private func hosts(where fits: (Set<String>) -> Bool) -> [String] {
+    kinds.filter { fits($0.value) }.keys.compactMap(\.name).sorted()
+  }
+
+  private var compared: [String] {
+    let checks = counts.checks > 0 ? [Words.count(counts.checks, "check")] : []
+    guard !kinds.isEmpty else { return checks }
+    let files =
+      options.directories == ["/"]
+      ? "all files" : "the files in " + Words.list(options.directories, most: 9)
+    let acls = kinds.values.contains { $0.contains("getfacl") } ? ", ACLs" : ""
+    let services = kinds.values.contains { $0.contains("units") } ? ["services"] : []
+    return ["\(Printable.text(files)) (contents, modes, owners, links\(acls))"] + services + [
+      "ports"
+    ] + checks
+  }
+
+  private func excused(_ verdict: Timeline.Verdict) -> [String] {
+    let steps = Words.list(Set(verdict.kept.values).sorted())
+    return [
+      (verdict.kept.count, "left by \(steps), with no rollback"),
+      (verdict.ignored.count, "by --ignore"),
+      (verdict.noise.count, "as known noise"),
+    ].filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }
+  }
+
+  private var tried: [String] {
+    ["the whole run"]
+      + [
+        (counts.stops, "a stop after " + Words.count(counts.stops, "step")),
+        (counts.repeats, Words.count(counts.repeats, "action") + " twice"),
+        (counts.kills, Words.count(counts.kills, "kill")),
+      ].filter { $0.0 > 0 }.map(\.1)
+  }
+
+  private var leftOut: [String] {
+    let changing = plan.steps.filter(\.changesHost)
+    let isThrowaway = options.isThrowaway
+    let parts: [(String, [String])] = [
+      ("reboots: ", changing.filter { isThrowaway && $0.reboots }.map(\.path)),
+      (
+        "actions that did not run: ",
+        changing.filter { !ran.contains($0.path) && !(isThrowaway && $0.reboots) }.map(\.path)
+      ),
+      ("a stop after ", untried.map(\.path)),
+      (
+        "this machine's files, for ",
+        changing.filter { !isThrowaway && $0.group == nil }.map(\.path)
+      ),
+      ("ACLs, without getfacl on ", hosts { !$0.contains("getfacl") }),
+      ("services, without systemd on ", hosts { !$0.contains("units") }),
+      ("files that need root on ", hosts { $0.contains("denied") }),
+    ]
+    return parts.filter { !$0.1.isEmpty }.map { $0.0 + Words.list($0.1) } + [
+      "what no check reads, such as rows"
+    ]
+  }
+}

@@ -1,0 +1,58 @@
+import RunbookCore
+import RunbookTestSupport
+import Testing
+
+@testable import RunbookTrial
+
+@Suite("Which rounds a trial has, and on which hosts")
+struct RoundTests {
+  private static let steps = """
+    step a on db { run `a` rollback `undo` }
+    step look on db { check `look` }
+    step b on db { run `b` no rollback "harmless" }
+    step c on db { run `c` no rollback "harmless" if interrupted rerun }
+    step d on db { run `d` rollback `undo` }
+    """
+
+  private func start(_ step: String, _ host: String) -> Event {
+    .attemptStarted(
+      TaskID(step, host: host), Attempt(key: step + host, number: 1, purpose: .forward))
+  }
+
+  @Test func aRunStopsOnceItsStepHasEndedOnAllHosts() throws {
+    var run = Progression(
+      PlanIndex(try TestRunbook(Self.steps).plan), interruption: .after(Instance("a")))
+    #expect(run.take([start("a", "db1"), start("a", "db2")]) == nil)
+    #expect(run.take([.taskEnded(TaskID("a", host: "db1"), .done), start("b", "db1")]) == nil)
+    #expect(run.take([.taskEnded(TaskID("a", host: "db2"), .done), start("look", "db2")]) == 1)
+    #expect(run.done == [Instance("a")] && run.running.map(\.task.step) == ["b"])
+  }
+
+  @Test func aStepGetsARoundIfThatCanShowSomethingNew() throws {
+    let index = PlanIndex(try TestRunbook(Self.steps).plan)
+    var whole = Round.Outcome(done: ["a", "b", "c", "d"].map { Instance($0) }, actions: 12)
+    #expect(
+      TrialSchedule(whole, index, steps: 12, kills: 0).rounds == [
+        .after(Instance("a")), .after(Instance("c")),
+      ])
+    whole.isMixed = true
+    let sampled = TrialSchedule(whole, index, steps: 1, kills: 2)
+    #expect(sampled.candidates.map(\.path) == ["a", "c", "d"])
+    #expect(sampled.rounds == [.after(Instance("a")), .kill(1), .kill(7)])
+  }
+
+  @Test func aLargeGroupKeepsItsNamedHostsAndHasSeveralBatches() throws {
+    let body =
+      #"input first = "db40" rolling db by 25 { step a on db where name != first { run `a` rollback `b` } }"#
+    let runbook = try TestRunbook(body, hosts: 100)
+    let sample = HostSample(runbook.plan, runbook.binding, sources: [body])
+    #expect(sample.binding.groups["db"] == ["db1", "db2", "db3", "db40"])
+    guard case .rolling(let rolling)? = sample.plan.body.last else {
+      throw TestFailure("no rolling")
+    }
+    #expect(rolling.size == .literal(1))
+
+    let small = try TestRunbook(body, hosts: 3)
+    #expect(HostSample(small.plan, small.binding, sources: [body]).plan == small.plan)
+  }
+}
