@@ -36,8 +36,12 @@ package struct LaterRun: Sendable {
   /// The runs that have acted since a stopped one began, and whose work it could overwrite if it went on. A one-off
   /// command does not count: that is how people mend a run.
   ///
-  /// - Parameter anew: no earlier override counts.
-  @MainActor static func all(overtaking old: RunState, anew: Bool, in store: any RunStore)
+  /// - Parameters:
+  ///   - anew: no earlier override counts.
+  ///   - isTakeover: a standby continues it for an engine that was lost.
+  @MainActor static func all(
+    overtaking old: RunState, anew: Bool, isTakeover: Bool, in store: any RunStore
+  )
     async throws(JournalError) -> [LaterRun]
   {
     guard let started = old.startedAt,
@@ -50,14 +54,16 @@ package struct LaterRun: Sendable {
       consent.leftQueueAt, old.plan.yields ? own.first : nil, anew ? nil : consent.toGoOn,
     ]
     let since = passed.compactMap(\.self).max() ?? started
-    return try await all(meeting: own, of: old, for: .resume, in: store, from: since) { run in
+    return try await all(
+      meeting: own, of: old, for: isTakeover ? .takeover : .resume, in: store, from: since
+    ) { run in
       if run.isOneOff { return nil }
       // What an older run did before this one's first change is not later work in any sense.
       return run.started > started ? since : own.first.map { max($0, since) }
     }
   }
 
-  private enum Purpose { case resume, rollback, preview }
+  private enum Purpose { case resume, takeover, rollback, preview }
 
   /// Looks in the state, and then in the archives that have runs of that time.
   ///
@@ -138,7 +144,8 @@ package struct LaterRun: Sendable {
         isSamePlace ? state.declaredLockNames.filter(old.declaredLockNames.contains) : []
       // Two runs of one runbook, each with a `--limit` of its own.
       let isApart =
-        purpose == .resume && !changes.hasLocalChanges && run.identity == old.identity
+        [.resume, .takeover].contains(purpose) && !changes.hasLocalChanges
+        && run.identity == old.identity
         && changes.hosts.allSatisfy { name in
           old.binding.outside?.contains { $0.name == name } == true
         }
@@ -148,7 +155,8 @@ package struct LaterRun: Sendable {
         : (state.lockNamesOfPlan + state.lockNames).withoutRepeats.filter(locks.contains)
           .unlessEmpty
           ?? Set(namesakes).union(onHosts.keys).sorted()
-      // A runbook's locks say which of its runs depend on each other.
+      // A runbook's locks say which of its runs depend on each other. Without any, they may run side by side, which
+      // the loss of an engine does not change.
       let isRepetition =
         purpose == .resume && locks.isEmpty && run.identity.name == old.identity.name
         && changes.commanded.contains { target in
