@@ -46,11 +46,14 @@ struct PageTests {
   @Test(.timeLimit(.minutes(1)))
   func aRunbooksResultComesBeforeItsStatus() async throws {
     let place = try Workplace()
-    try place.writeRunbook("look", #"step look { output found from `printf '<b>\nsecond'` result }"#)
+    try place.writeRunbook(
+      "look", #"step look { output found from `printf '<b>\nsecond'` result }"#)
     try #require(try await place.reprise("run", "look").status == 0)
     let page = try await ServedPage(in: place)
     let shown = try await page.text("/run/look", of: try await page.invite("ada"), until: "second")
-    #expect(shown.contains(/<pre>&lt;b&gt;\nsecond\n<\/pre><\/div><\/section><section id="now">/), "\(shown)")
+    #expect(
+      shown.contains(/<pre>&lt;b&gt;\nsecond\n<\/pre><\/div><\/section><section id="now">/),
+      "\(shown)")
   }
 
   @Test(.timeLimit(.minutes(1)))
@@ -254,6 +257,7 @@ struct PageTests {
     #expect(try await resumed.wait().status == 0)
     try await browser.see("ada confirmed go")
     // The policy lets nothing but the page's own script and style in, and it needs no more.
-    #expect(try await browser.complaints() == [])
+    let complaints = try await browser.complaints()
+    #expect(complaints == [])
   }
 }
