@@ -61,6 +61,45 @@ def test_an_action_that_claims_so_is_repeated(bench):
     assert "+ 1" in bench.test(step % ">>", status=1)
 
 
+# /dev/shm stands for state outside files.
+@pytest.mark.parametrize(
+    "steps",
+    [
+        """rolling web by 1 { step s on web {
+          run `touch /dev/shm/on` check `test -e /dev/shm/on` rollback `[ $host = web-2 ] || rm /dev/shm/on` } }""",
+        """for name in ["a", "b"] { step s on web {
+          run `touch /dev/shm/$name` check `test -e /dev/shm/$name` rollback `rm -f /dev/shm/a` } }""",
+        """step s on web { run `touch /srv/f /dev/shm/on`
+          check `test -e /srv/f` check `test -e /dev/shm/on` rollback `rm /srv/f` }""",
+        """parallel { step pull on web { run `sleep 1` no rollback "harmless" }
+          step s on web { run `touch /srv/f` rollback `true` } }""",
+        """step a on web { run `touch /srv/f` rollback `rm /srv/f` }
+        step point on web { run `touch /srv/p` point of no return "gone" }
+        step s on web { run `touch /dev/shm/on` check `test -e /dev/shm/on` rollback `true` }""",
+        """step set on web { write "/etc/motd" { content "new" } }
+        step s on web { run `cat /etc/motd >/dev/shm/live` check `grep new /dev/shm/live` no rollback "a reload" }""",
+    ],
+    ids=["batch", "item", "second check", "parallel", "point of no return", "reload"],
+)
+def test_no_block_hides_a_broken_rollback(bench, steps):
+    bench.hosts(2)
+    failure = bench.test(steps, status=1)
+    assert failure.startswith("s: "), failure
+
+
+def test_what_is_left_on_purpose_is_excused(bench):
+    steps = """step aside on web { stash "/srv/a/b/*" to "/srv/stash/logs" }
+    step new on web { run `. /etc/reprise-host; cd ..; touch /srv/new` rollback `mv /srv/new /srv/new-$reprise_run` }
+    step backup on web { run `cp /etc/motd /srv/backup` check `test -e /srv/backup` no rollback "a backup" }
+    step warm on web { run `touch /dev/shm/on` check `test -e /dev/shm/on` no rollback "a cache" }"""
+    bench.test(steps, "--stops=0", status=0)
+
+
+def test_a_question_without_an_answer_fails_at_once(bench):
+    steps = 'step age { ask days: int "How many?" timeout 1h } step s on web { check days > 0 }'
+    assert bench.test(steps, status=1).startswith("age: ")
+
+
 def test_a_large_group_is_reduced_and_its_hosts_reach_each_other(bench):
     bench.hosts(50)
     steps = """step serve on web { run `httpd -p 80 -h /etc` rollback `killall httpd` }
@@ -68,7 +107,7 @@ def test_a_large_group_is_reduced_and_its_hosts_reach_each_other(bench):
       step one { check `test $(echo $web | wc -w) = 1` }
       step both on web { check `wget -qO- "http://$host_address/motd" http://web-3/motd` }
     }
-    step few { check `test "$web" = "web-1 web-2 web-3"` }"""
+    step few { check `test $(echo $web | wc -w) = 3` }"""
     bench.test(steps, status=0)
 
 
@@ -76,12 +115,13 @@ def test_nothing_real_is_reachable(bench, engine):
     bench.write("private", "real-home")
     bench.write("runbooks/token", "real-file")
     bench.write("runbooks/.env", "real-hidden")
+    bench.write("runbooks/vault/key", "real-file")
     bench.write("runbooks/page", "public")
     bench.variables.update(TOKEN="real-variable", http_proxy="http://real-proxy")
     # The mock serves every address of the operator's machine, and logs each request.
     engine.machine.run("ip", "address", "replace", "10.200.0.1/32", "dev", "lo")
     engine.machine.spawn(shutil.which("busybox"), "httpd", "-fvp", "8099", "-h", bench.home)
-    engine.machine.until(engine.machine.run, "curl", "-fs", "http://10.200.0.1:8099/private")
+    engine.machine.until(engine.machine.run, "busybox", "nc", "-w", "1", "10.200.0.1", "8099")
     log = engine.machine.state / "busybox.log"
     requests = log.read_text()
     closed = f"""check ```
@@ -90,13 +130,15 @@ def test_nothing_real_is_reachable(bench, engine):
         done
         test -z "$(ip route | grep default)$(ip -6 address show dev eth0)"
         test -z "$(env | grep real-)$(grep -rs 'real-[hf]' /runbooks/.e* /runbooks/token {bench.home})"
-        test "$(echo "$one $two $three $four" | grep -c real-)" = 0
-      ```"""
+        test "$(echo "$one $two $three $four $five" | grep -c real-)" = 0
+      ```
+    """
     bench.test(
         f"""secret one from env "TOKEN"
         secret two from file "token"
         secret three from command `touch {bench.home}/asked; cat {bench.home}/private`
         secret four from prompt
+        secret five from command `cat vault/key`
         report "{bench.home}/report.md"
         step here {{ {closed} }}
         step there on web {{ {closed} }}

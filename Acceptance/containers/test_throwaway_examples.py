@@ -23,6 +23,18 @@ def test_every_example_passes(bench):
     assert said.count(" throwaway host") >= len(list(EXAMPLES.glob("*.runbook"))) - 1
 
 
+def test_rows_and_grants_of_postgresql_are_compared(bench):
+    bench.write("runbooks/hosts.csv", "name,address,role\ndb-1,127.0.9.1,db\n")
+    steps = """hosts db where role == "db"
+    shell `sql() { runuser -u postgres -- psql -XAtq -v ON_ERROR_STOP=1 -c "$1" app; }`
+    step rows on db { run `sql "update people set name = 'Eve'"` rollback `sql "update people set name = '%s'"` }
+    step grant on db { run `sql 'grant select on people to public'` rollback `sql '%s'` }"""
+    bench.test(steps % ("Ada", "revoke all on people from public"), "--stops=0", status=0)
+    failure = bench.test(steps % ("ada", "select"), "--stops=0", status=1)
+    assert "- Ada\n    + ada" in failure and "postgres:/app/acl/" in failure
+    bench.hosts(1)
+
+
 def test_a_stopped_service_an_acl_and_a_forgotten_reload_are_found(bench):
     failure = bench.test(
         """step stop on web { run `systemctl stop cron` rollback `true` }

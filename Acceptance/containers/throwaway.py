@@ -18,6 +18,7 @@ class Bench:
         self.engine, self.image = engine, image
         self.home = Path(tempfile.mkdtemp(dir=engine.machine.state))
         self.variables = {"PATH": PATH, "HOME": str(self.home), "TMPDIR": str(self.home)}
+        self.variables["LC_ALL"] = "C.UTF-8"
         self.write("runbooks/site.runbook", SITE)
         self.hosts(1)
 

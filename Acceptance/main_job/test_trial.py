@@ -16,6 +16,7 @@ def trial(desk):
     """Returns the failure that JUnit reports, or None. Only ~/etc is compared."""
     [host] = desk.add_hosts("db-1")
     (host.home / "etc").mkdir()
+    (host.home / "remote").mkdir(exist_ok=True)
     (host.home / "etc/main.conf").write_text("precious\n")
     (host.home / "setting").write_text("no\n")
 

@@ -1,16 +1,21 @@
 import RunbookCore
 
 extension Plan {
-  /// A copy of the plan with `change` applied to every step, in reading order, and `rolling` to every such block.
-  package func mapSteps(_ change: (Step) -> Step, rolling adjust: (inout Rolling) -> Void = { _ in }) -> Plan {
+  /// A copy of the plan with `change` applied to every step.
+  package func mapSteps(_ change: (Step) -> Step) -> Plan {
+    mapStatements { if case .step(let step) = $0 { .step(change(step)) } else { $0 } }
+  }
+
+  /// A copy of the plan with `change` applied to every statement, in reading order, a block after its body.
+  package func mapStatements(_ change: (Statement) -> Statement) -> Plan {
     func changed(_ scope: Scope) -> Scope {
       var scope = scope
       scope.body = scope.body.map(changed)
       return scope
     }
-    func changed(_ statement: Statement) -> Statement {
+    func changed(_ statement: Statement) -> Statement { change(withChangedBody(statement)) }
+    func withChangedBody(_ statement: Statement) -> Statement {
       switch statement {
-      case .step(let step): return .step(change(step))
       case .scope(let scope): return .scope(changed(scope))
       case .parallel(var block):
         for index in block.branches.indices {
@@ -19,7 +24,6 @@ extension Plan {
         return .parallel(block)
       case .rolling(var rolling):
         rolling.body = rolling.body.map(changed)
-        adjust(&rolling)
         return .rolling(rolling)
       case .forEach(var loop):
         loop.body = loop.body.map(changed)
@@ -27,7 +31,7 @@ extension Plan {
       case .firstOf(var block):
         block.alternatives = block.alternatives.map(changed)
         return .firstOf(block)
-      case .group: return statement
+      case .step, .group: return statement
       }
     }
     var plan = self

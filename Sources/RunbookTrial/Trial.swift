@@ -8,7 +8,7 @@ import RunbookReport
 /// killed and resumed. Each round is rolled back, and must leave the hosts as it found them.
 package struct Trial {
   package enum Place: Sendable {
-    case throwaway(image: String, keepsFailed: Bool)
+    case throwaway(image: String, keepsFailed: Bool, takesAllHosts: Bool)
     /// - Parameter connection: the options that reach the hosts.
     case own(HostAccess, connection: [String], asksSudoPassword: Bool)
   }
@@ -56,8 +56,9 @@ package struct Trial {
     let site: any TrialSite
     let keepsFailed: Bool
     switch options.place {
-    case .throwaway(let image, let keeps):
-      let sample = HostSample(loaded.plan, binding, sources: Array(loaded.texts.values))
+    case .throwaway(let image, let keeps, let takesAll):
+      let sample = HostSample(
+        loaded.plan, binding, sources: Array(loaded.texts.values), isWhole: takesAll)
       account.hosts = sample.binding.hosts.count
       site = ThrowawayHosts(image, loaded, sample, options)
       keepsFailed = keeps
@@ -69,7 +70,8 @@ package struct Trial {
     }
     var trial = Trial(
       site: site, test: test, options: options, progress: progress,
-      findings: TrialFindings(loaded.plan, hiding: Redactor()), account: account)
+      findings: TrialFindings(loaded.plan, hiding: Redactor(), advice: account.advice),
+      account: account)
     do throws(TrialError) {
       try await trial.playRounds(stopsAtError: keepsFailed)
     } catch {
@@ -94,7 +96,7 @@ package struct Trial {
   private mutating func playRounds(stopsAtError: Bool) async throws(TrialError) {
     progress("round 1: the whole run and its rollback")
     let hosts = try await site.hosts()
-    findings = TrialFindings(hosts.plan, hiding: try await hosts.redactor())
+    findings = TrialFindings(hosts.plan, hiding: try await hosts.redactor(), advice: account.advice)
     let whole = try await play(nil, on: hosts)
     findings.add(whole, of: nil, when: "", usual: whole.timeline)
     defer { if whole.failure == nil { findings.warn(of: whole) } }
@@ -121,7 +123,7 @@ package struct Trial {
   ) async throws(TrialError) -> Round.Outcome {
     let round = Round(RoundRun(hosts, test), options.excuses, interruption: interruption)
     let outcome = try await round.play(
-      passesPoints: options.isThrowaway, reported: findings.reported)
+      isThrowaway: options.isThrowaway, reported: findings.reported)
     var kinds: [Target: Set<String>] = [:]
     for survey in hosts.surveys { kinds[survey.host] = await survey.kinds }
     account.add(outcome, interruption, kinds: kinds)

@@ -25,7 +25,7 @@ struct TrialAccount {
     _ round: Round.Outcome, _ interruption: Progression.Interruption?, kinds: [Target: Set<String>]
   ) {
     self.kinds = kinds
-    ran.formUnion(round.done.map(\.path))
+    ran.formUnion(round.ran)
     counts.checks = max(counts.checks, Set(round.firstAnswers.holds.keys.map(\.check)).count)
     if round.repetition != nil { counts.repeats += 1 }
     if round.failure == nil, options.isThrowaway || !round.hasCrossedPoint { hasCompared = true }
@@ -42,6 +42,14 @@ struct TrialAccount {
     guard options.isThrowaway else { return "on " + Words.count(hosts, "test host") }
     return "on " + Words.count(max(1, hosts), "throwaway host")
       + (hosts < allHosts ? " for \(allHosts)" : "")
+  }
+
+  /// What to do about a step that fails.
+  var advice: String {
+    guard options.isThrowaway else { return "fix the step, or give the test hosts what it needs" }
+    return
+      "fix the step, or put what it needs into the image; only the runbooks' directory is copied"
+      + (hosts < allHosts ? "\nif it needs all \(allHosts) hosts:  --all-hosts" : "")
   }
 
   func notes(_ excused: Timeline.Verdict) -> [String] {
@@ -72,17 +80,23 @@ struct TrialAccount {
       ? "all files" : "the files in " + Words.list(options.directories, most: 9)
     let acls = kinds.values.contains { $0.contains("getfacl") } ? ", ACLs" : ""
     let services = kinds.values.contains { $0.contains("units") } ? ["services"] : []
-    return ["\(Printable.text(files)) (contents, modes, owners, links\(acls))"] + services + [
-      "ports"
-    ] + checks
+    let all = Set(kinds.values.joined())
+    let databases = [("postgres", "PostgreSQL"), ("redis", "Redis")].filter { server, _ in
+      all.contains { $0.hasPrefix(server) }
+    }.map(\.1)
+    let parts = ["\(Printable.text(files)) (contents, modes, owners, links\(acls))"] + services
+    return parts + ["ports"] + databases + checks
   }
 
   private func excused(_ verdict: Timeline.Verdict) -> [String] {
+    let noisy = verdict.noise.map {
+      Printable.text($0.name.pieces(between: "/").prefix(3).joined(separator: "/"))
+    }
     let steps = Words.list(Set(verdict.kept.values).sorted())
     return [
-      (verdict.kept.count, "left by \(steps), with no rollback"),
+      (verdict.kept.count, "left on purpose by \(steps)"),
       (verdict.ignored.count, "by --ignore"),
-      (verdict.noise.count, "as known noise"),
+      (verdict.noise.count, "as known noise, in " + Words.list(Set(noisy).sorted(), most: 4)),
     ].filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }
   }
 
@@ -111,10 +125,14 @@ struct TrialAccount {
       ),
       ("ACLs, without getfacl on ", hosts { !$0.contains("getfacl") }),
       ("services, without systemd on ", hosts { !$0.contains("units") }),
+      (
+        "databases that are large or refuse the user postgres on ",
+        hosts { $0.contains("undumped") }
+      ),
       ("files that need root on ", hosts { $0.contains("denied") }),
     ]
     return parts.filter { !$0.1.isEmpty }.map { $0.0 + Words.list($0.1) } + [
-      "what no check reads, such as rows"
+      "other state that no check reads"
     ]
   }
 }

@@ -24,7 +24,7 @@ struct ImportTests {
 
   @Test func oneFileAboveTheStoreKnowsWhichStoreThereIs() throws {
     let above =
-      try ["reprise", "RunbookApp", "RunbookDrafting", "RunbookWeb"].flatMap(Self.files)
+      try ["reprise", "RunbookApp", "RunbookDrafting", "RunbookTrial", "RunbookWeb"].flatMap(Self.files)
     let store = Self.types(in: try Self.files(of: "RunbookStore"))
       .subtracting(Self.types(in: try Self.files(of: "RunbookStore/Coding")))
       .subtracting(Self.types(in: above, nested: true))

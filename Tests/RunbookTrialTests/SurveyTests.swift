@@ -27,7 +27,7 @@ struct SurveyTests {
       excuses: Excuses(ignoring: [], places: [directory]))
     #expect(try await survey.look().isEmpty)
     _ = try await shell.run(after)
-    let found = try await survey.look().filter(\.item.isFile).sorted { $0.item < $1.item }
+    let found = try await survey.look().filter { !$0.item.isActivity }.sorted { $0.item < $1.item }
     _ = try await shell.run("cd /; rm -rf \(directory)")
     await shell.close()
     await dialer.shutDown()

@@ -99,6 +99,12 @@ struct TimelineTests {
     #expect(reasons == [.noise, .noise, nil, nil])
   }
 
+  @Test func aDatabaseMayChangeItsFilesButNotLoseTheirDirectory() {
+    let excuses = Excuses(ignoring: [], places: ["/"])
+    #expect(excuses.reason(for: change("/var/lib/mysql/binlog.000001", "1", "")) == .noise)
+    #expect(excuses.reason(for: change("/var/lib/mysql/shop", "/", "")) == nil)
+  }
+
   @Test func aDirectoryThatTheUserComparesIsNoNoise() {
     #expect(Excuses(ignoring: [], places: ["/"]).reason(for: "/var/cache/app/f") == .noise)
     #expect(

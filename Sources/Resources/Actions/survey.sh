@@ -55,3 +55,54 @@ reprise_activity() {
 reprise_sums() { printf '\001sums\002'; sha256sum "$@"; }
 reprise_acls() { printf '\001acls\002'; getfacl --skip-base --absolute-names --numeric --no-effective "$@"; }
 reprise_texts() { awk 'FNR == 1 { printf "\001text\002%s\002", FILENAME } { print }' "$@" | tr '\000' '\003'; }
+
+# `crontab` writes a header with the time.
+reprise_crontabs() {
+  for reprise_file; do
+    printf '\001sums\002%s  %s\n' "$(grep -Ev '^# (DO NOT EDIT|\()' "$reprise_file" | sha256sum | head -c 64)" "$reprise_file"
+  done
+}
+
+# reprise_postgres PROGRAM ARGUMENT…: for the server at reprise_socket.
+reprise_postgres() {
+  set -- env PGHOST="${reprise_socket%/*}" PGPORT="${reprise_socket##*.}" PGCONNECT_TIMEOUT=5 "$@"
+  if command -v runuser >/dev/null; then set -- runuser -u postgres -- "$@"; else set -- env PGUSER=postgres "$@"; fi
+  (cd / && "$@" </dev/null)
+}
+
+reprise_dump() { printf '\001dump\002%s\002%s\002' "$1" "$2" && tr '\000\001\002' '?'; }
+
+# A `dump` of each part of each PostgreSQL primary and of Redis, whose files differ after any query.
+reprise_databases() {
+  for reprise_socket in /run/postgresql/.s.PGSQL.*[0-9] /tmp/.s.PGSQL.*[0-9]; do
+    [ -S "$reprise_socket" ] || continue
+    reprise_server=postgres
+    [ "${reprise_socket##*.}" = 5432 ] || reprise_server=postgres-${reprise_socket##*.}
+    reprise_names=$(reprise_postgres psql -XAtc 'select pg_database_size(oid) < 256 * 2 ^ 20, datname from pg_database
+      where not datistemplate and not pg_is_in_recovery()' postgres) || { printf '\001undumped\n'; continue; }
+    [ "$reprise_names" ] || continue
+    reprise_postgres psql -XAtc "select name || ' = ' || setting from pg_settings where source = 'configuration file'
+      and setting is distinct from boot_val union select 'slot ' || slot_name from pg_replication_slots" postgres |
+      reprise_dump "$reprise_server" settings
+    reprise_postgres pg_dumpall --globals-only --no-role-passwords | reprise_dump "$reprise_server" roles
+    printf '%s\n' "$reprise_names" | while IFS='|' read -r reprise_small reprise_name; do
+      [ "$reprise_small" = t ] || printf '\001undumped\n'
+      { [ "$reprise_small" != t ] || reprise_postgres PGDATABASE="$reprise_name" pg_dump --create --lock-wait-timeout=5s; } |
+        reprise_dump "$reprise_server" "/$reprise_name"
+    done
+  done
+  if [ "$(timeout 5 redis-cli ping)" = PONG ]; then
+    redis-cli --raw config get '*' | awk 'NR % 2 { name = $0; next } { print name " = " $0 }' | reprise_dump redis settings
+    # Keys that expire are a cache's.
+    redis-cli --raw eval "local read = { string = { 'get' }, hash = { 'hgetall' }, set = { 'smembers' },
+        list = { 'lrange', 0, -1 }, zset = { 'zrange', 0, -1, 'withscores' } }
+      local lines = {}
+      for _, key in ipairs(redis.call('keys', '*')) do
+        local kind = redis.call('type', key).ok
+        local value = read[kind] and redis.call(read[kind][1], key, unpack(read[kind], 2)) or kind
+        if kind == 'hash' or kind == 'set' then table.sort(value) end
+        if redis.call('ttl', key) < 0 then lines[#lines + 1] = key .. ' = ' .. cjson.encode(value) end
+      end
+      return lines" 0 | reprise_dump redis keys
+  fi
+}

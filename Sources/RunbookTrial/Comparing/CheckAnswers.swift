@@ -1,4 +1,5 @@
 import RunbookCore
+import RunbookSystem
 
 /// What a runbook's checks say at one moment. They reach state outside files, such as a server's settings.
 struct CheckAnswers: Sendable {
@@ -7,7 +8,7 @@ struct CheckAnswers: Sendable {
     let check: Check
   }
 
-  /// A check after the first that fails in its step is not asked, and so is missing.
+  /// A check whose values are missing is not asked.
   private(set) var holds: [Question: Bool] = [:]
 
   init() {}
@@ -15,16 +16,12 @@ struct CheckAnswers: Sendable {
   /// - Parameter run: a run of `Plan.askingChecks`.
   init(_ run: RunState) {
     for task in run.tasks.values {
-      let checks = run.index.step(task.id.step)?.checks ?? []
-      let failed: Int
-      switch task.outcome {
-      case .done?: failed = checks.count
-      case .failed(.check(let position))?: failed = position
-      default: continue
-      }
-      for (position, check) in checks.enumerated().prefix(failed + 1) {
-        holds[Question(task: task.id, check: check.withoutWaiting)] = position < failed
-      }
+      guard let check = run.index.step(task.id.step)?.checks.first else { continue }
+      var id = task.id
+      id.step = Path.directory(of: id.step)
+      let question = Question(task: id, check: check.withoutWaiting)
+      if task.outcome == .done { holds[question] = true }
+      if case .failed(.check)? = task.outcome { holds[question] = false }
     }
   }
 

@@ -9,10 +9,12 @@ package struct Excuses: Sendable {
 
   private let ignored: [String]
   private let noise: [String]
+  private let excusesLogs: Bool
 
   /// - Parameter places: the compared directories. One that the user names is not noise as a whole.
   package init(ignoring ignored: [String], places: [String]) {
     self.ignored = ignored.map { $0.count > 1 && $0.hasSuffix("/") ? String($0.dropLast()) : $0 }
+    excusesLogs = !places.contains { $0.hasPrefix("/var/log") }
     noise = (Self.own + Self.system + Self.databases + Self.services).filter { pattern in
       !places.contains { Self.matches(pattern, $0) }
     }
@@ -20,7 +22,8 @@ package struct Excuses: Sendable {
 
   /// Whether a pattern can match any name.
   package static func isValid(_ pattern: String) -> Bool {
-    ["/", "*", "service:", "port:", "check:"].contains(where: pattern.hasPrefix)
+    ["/", "*", "service:", "port:", "check:", "postgres", "redis:"].contains(
+      where: pattern.hasPrefix)
   }
 
   /// The pattern for exactly this name.
@@ -34,22 +37,24 @@ package struct Excuses: Sendable {
   }
 
   func reason(for change: HostChange) -> Reason? {
-    if let reason = reason(for: change.item.name) { return reason }
     let name = change.item.name
-    guard let after = change.after else { return nil }
-    guard let before = change.before else {
+    let named = reason(for: name)
+    guard let after = change.after else {
+      // A database's files come and go, but not the directory that holds them.
+      let isLost =
+        change.before?.isDirectory == true && Self.databases.contains { fnmatch($0, name, 0) == 0 }
+      return named == .noise && isLost ? nil : named
+    }
+    if let named { return named }
+    let isLog = excusesLogs && name.hasPrefix("/var/log/")
+    guard var grown = change.before else {
       let isOurs =
         after.isDirectory && (name.hasSuffix("/.local") || name.hasSuffix("/.local/state"))
-      return isOurs || Self.isLog(name) ? .noise : nil
+      return isOurs || isLog ? .noise : nil
     }
-    var grown = before
+    // A log may appear and grow, but must not vanish or shrink.
     grown.content = after.content
-    return Self.isLog(name) && grown == after && after.size >= before.size ? .noise : nil
-  }
-
-  /// A log may appear and grow, but must not vanish or shrink.
-  static func isLog(_ name: String) -> Bool {
-    name.hasPrefix("/var/log/") || name.hasSuffix(".log")
+    return isLog && grown == after && after.size >= grown.size ? .noise : nil
   }
 
   private static func matches(_ pattern: String, _ name: String) -> Bool {
@@ -69,7 +74,8 @@ package struct Excuses: Sendable {
     "/etc/.pwd.lock", "/etc/ld.so.cache", "/etc/.updated", "/var/.updated",
     "*/.cache", "*/__pycache__", "*/.ansible", "*/.*_history", "*/.lesshst", "*/.wget-hsts",
     "*/.sudo_as_admin_successful", "*.pid", "*/systemd-private-*", "/tmp/hsperfdata_*",
-    "/run/systemd", "/run/log", "/run/lock", "/run/user", "/run/sudo", "/run/mount", "/run/udev",
+    "/run/systemd/[!s]*", "/run/systemd/s[!y]*", "/run/log", "/run/lock", "/run/user", "/run/sudo",
+    "/run/mount", "/run/udev",
     "/run/utmp", "/run/motd.dynamic", "/run/credentials", "/run/faillock", "/run/sshd",
     "/run/xtables.lock",
     "/var/cache", "/var/log/journal", "/var/log/lastlog", "/var/log/faillog",
@@ -80,7 +86,7 @@ package struct Excuses: Sendable {
     "/var/spool/anacron", "/var/spool/postfix", "/var/spool/exim4",
   ]
 
-  /// They differ after any query, so only a check can tell whether the rows are restored.
+  /// They differ after any query, so dumps and checks tell whether the rows are restored.
   private static let databases: [String] =
     ["/var/lib/postgresql", "/var/lib/pgsql"].flatMap { root in
       [
@@ -90,8 +96,8 @@ package struct Excuses: Sendable {
         "pg_replslot/*/state", "postmaster.opts", "current_logfiles",
       ].map { "\(root)/*/\($0)" }
     } + [
-      "/run/postgresql/*", "/tmp/.s.PGSQL.*", "/var/lib/mysql/*", "/var/lib/mongodb/*",
-      "/var/lib/etcd/*", "*/dump.rdb", "*/appendonlydir", "/var/lib/nginx/*",
+      "/run/postgresql/*", "/tmp/.s.PGSQL.*", "/var/lib/mysql/*", "/var/lib/mongodb",
+      "/var/lib/etcd", "*/dump.rdb", "*/appendonlydir", "/var/lib/nginx/*",
     ]
 
   /// Started on demand, or by a timer.

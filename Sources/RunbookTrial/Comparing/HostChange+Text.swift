@@ -9,9 +9,11 @@ extension HostChange {
 
   private var summary: String {
     let isPort = item.name.hasPrefix("port:")
-    guard let before else { return item.isFile ? "is new" : isPort ? "listens now" : "runs now" }
+    guard let before else {
+      return !item.isActivity ? "is new" : isPort ? "listens now" : "runs now"
+    }
     guard let after else {
-      return item.isFile ? "is missing" : isPort ? "no longer listens" : "no longer runs"
+      return !item.isActivity ? "is missing" : isPort ? "no longer listens" : "no longer runs"
     }
     guard before.kind == after.kind else { return "\(before.noun) → \(after.noun)" }
     let showsContent = isPort || after.kind == "l"

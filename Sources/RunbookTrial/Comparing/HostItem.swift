@@ -3,10 +3,11 @@ import RunbookCore
 /// Something on a host that a rollback has to restore.
 struct HostItem: Hashable, Comparable, Sendable {
   let host: Target
-  /// As `--ignore` takes it: `/etc/hosts`, `service:nginx` or `port:tcp/80`.
+  /// As `--ignore` takes it: `/etc/hosts`, `service:nginx`, `port:tcp/80` or `postgres:roles`.
   let name: String
 
-  var isFile: Bool { !name.hasPrefix("service:") && !name.hasPrefix("port:") }
+  /// Whether it is a service or a port, and so holds no data.
+  var isActivity: Bool { name.hasPrefix("service:") || name.hasPrefix("port:") }
 
   func contains(_ other: HostItem) -> Bool {
     host == other.host && other.name.hasPrefix(name + "/")

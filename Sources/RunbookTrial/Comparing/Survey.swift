@@ -7,7 +7,7 @@ protocol HostShell: Sendable {
   func run(_ code: String) async throws(TrialError) -> [UInt8]
 }
 
-/// Follows the files, services and ports of one host from snapshot to snapshot.
+/// Follows the files, services, ports and, in a container, databases of one host from snapshot to snapshot.
 ///
 /// Each snapshot lists all files, but reads only those that were touched since the last. A container's files count as
 /// those of its image until they are touched, so most of them are never read at all.
@@ -33,6 +33,7 @@ actor Survey {
   private let excuses: Excuses
   private var files: [String: Known] = [:]
   private var activity: [String: ItemState] = [:]
+  private var dumps: [String: [String: ItemState]] = [:]
   /// The directories whose entries in the image are among `files`.
   private var opened: Set<String> = []
   private var hasLooked: Bool = false
@@ -57,12 +58,12 @@ actor Survey {
     let now = try await ask(
       shell,
       Self.calls("reprise_list '\(image?.since.map(String.init) ?? "")'", places)
-        + "reprise_activity")
+        + "reprise_activity" + (image == nil ? "" : "; reprise_databases"))
     guard !now.entries.isEmpty || hasLooked else {
       throw .incomparable(
         host, "nothing is at \(places.joined(separator: ", ")), or find and stat are missing")
     }
-    kinds.formUnion(now.kinds)
+    kinds.formUnion(now.kinds.union(now.dumps.keys))
     try await learnImage(
       of: now.entries.filter { $0.value.state.isDirectory && !$0.value.isClosed }.keys)
 
@@ -78,13 +79,20 @@ actor Survey {
     }
 
     var changes = paths.map { change($0, files[$0]?.state ?? originals[$0], states[$0]) }
-    changes += Set(activity.keys).union(now.activity.keys).map {
-      change($0, activity[$0], now.activity[$0])
+    changes += self.changes(from: activity, to: now.activity)
+    // A server that does not answer keeps its last dump.
+    for (server, dump) in now.dumps {
+      changes += self.changes(from: dumps[server] ?? dump.items, to: dump.items)
+      dumps[server] = dump.items
     }
     for path in paths { files[path] = touched[path].map { Known(entry: $0, state: states[path]) } }
     activity = now.activity
     defer { hasLooked = true }
     return hasLooked ? changes.filter { $0.before != $0.after } : []
+  }
+
+  private func changes(from old: [String: ItemState], to new: [String: ItemState]) -> [HostChange] {
+    Set(old.keys).union(new.keys).map { change($0, old[$0], new[$0]) }
   }
 
   private func change(_ name: String, _ before: ItemState?, _ after: ItemState?) -> HostChange {
@@ -115,7 +123,9 @@ actor Survey {
       return true
     }
     let code =
-      Self.calls("reprise_sums", hashed.keys) + Self.calls("reprise_texts", shown.map(\.key))
+      Self.calls("reprise_sums", hashed.keys)
+      + Self.calls("reprise_crontabs", hashed.keys.filter { $0.hasPrefix("/var/spool/cron/") })
+      + Self.calls("reprise_texts", shown.map(\.key))
       + (kinds.contains("getfacl") ? Self.calls("reprise_acls", wanted.keys) : "")
     let reply = code.isEmpty ? SurveyReply([]) : try await ask(shell, code)
     var states = entries.mapValues(\.state)
@@ -131,12 +141,12 @@ actor Survey {
   /// On a host that is no container of ours, a file that not everybody may read could hold a real secret.
   private func isShown(_ path: String, _ file: ItemState) -> Bool {
     let isPublic = Int(file.mode, radix: 8).map { $0 & 4 != 0 } ?? false
-    return file.size <= min(Self.mostText, roomForTexts) && !Excuses.isLog(path)
+    return file.size <= min(Self.mostText, roomForTexts) && !path.hasPrefix("/var/log/")
       && (isPublic || image != nil)
   }
 
   private func ask(_ shell: any HostShell, _ code: String) async throws(TrialError) -> SurveyReply {
-    let reply = SurveyReply(try await shell.run(code))
+    let reply = SurveyReply(try await shell.run(code), skipsRandomPorts: image == nil)
     if let problem = reply.problem { throw .incomparable(host, problem) }
     return reply
   }

@@ -20,6 +20,7 @@ struct SurveyReply {
   private(set) var entries: [String: Entry] = [:]
   /// Services and ports, by their names as items.
   private(set) var activity: [String: ItemState] = [:]
+  private(set) var dumps: [String: DatabaseDump] = [:]
   private(set) var sums: [String: String] = [:]
   private(set) var acls: [String: String] = [:]
   private(set) var texts: [String: [String]] = [:]
@@ -28,7 +29,8 @@ struct SurveyReply {
   /// Why the host can't be compared.
   private(set) var problem: String?
 
-  init(_ bytes: [UInt8]) {
+  /// - Parameter skipsRandomPorts: also of TCP, as on a host that serves others too.
+  init(_ bytes: [UInt8], skipsRandomPorts: Bool = true) {
     var listeners: [(table: String, text: String)] = []
     var ephemeral: [Int] = []
     for record in bytes.split(separator: 1) {
@@ -45,6 +47,8 @@ struct SurveyReply {
       case ("ephemeral", 2):
         ephemeral = fields[1].split(whereSeparator: \.isWhitespace).compactMap { Int($0) }
       case ("sums", 2): add(sums: fields[1])
+      case ("dump", 4):
+        dumps[fields[1], default: DatabaseDump()].add(fields[3], as: fields[2], of: fields[1])
       case ("acls", 2): add(acls: fields[1])
       case ("text", 3) where !fields[2].contains("\u{3}"):
         texts[fields[1]] = fields[2].pieces(between: "\n")
@@ -55,7 +59,11 @@ struct SurveyReply {
     // Those ports are drawn at random, so they are never the same twice.
     let random =
       ephemeral.count == 2 && ephemeral[0] <= ephemeral[1] ? ephemeral[0]...ephemeral[1] : 0...0
-    for (table, text) in listeners { add(sockets: text, of: table, except: random) }
+    for (table, text) in listeners {
+      add(
+        sockets: text, of: table,
+        except: skipsRandomPorts || table.hasPrefix("udp") ? random : 0...0)
+    }
   }
 
   private mutating func add(entry fields: [String]) {

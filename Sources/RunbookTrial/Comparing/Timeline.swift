@@ -36,7 +36,7 @@ struct Timeline: Sendable {
     var leftovers: [Leftover] = []
     var noise: Set<HostItem> = []
     var ignored: Set<HostItem> = []
-    /// The work of steps that are not undone.
+    /// The work of steps that are not undone, and what a step has set aside.
     var kept: [HostItem: StepPath] = [:]
   }
 
@@ -60,8 +60,12 @@ struct Timeline: Sendable {
 
   /// Every item must end as it began, or as the last action that stays has left it.
   ///
-  /// - Parameter stays: whether a task's action is meant to outlast the rollback.
-  func verdict(_ excuses: Excuses, stays: (TaskID) -> Bool) -> Verdict {
+  /// - Parameters:
+  ///   - isSetAside: whether its step leaves a new item on purpose.
+  ///   - stays: whether a task's action is meant to outlast the rollback.
+  func verdict(
+    _ excuses: Excuses, isSetAside: (Leftover) -> Bool = { _ in false }, stays: (TaskID) -> Bool
+  ) -> Verdict {
     var verdict = Verdict()
     for (item, whole) in histories {
       var change = HostChange(
@@ -92,7 +96,12 @@ struct Timeline: Sendable {
         }
         history.removeFirst(last + 1)
       }
-      verdict.leftovers.append(blame(change, history))
+      let leftover = blame(change, history)
+      if change.before == nil, isSetAside(leftover) {
+        verdict.kept[item] = leftover.step
+      } else {
+        verdict.leftovers.append(leftover)
+      }
     }
     // A directory can't be removed while it holds something that may stay.
     let staying = Array(verdict.kept.keys) + verdict.ignored

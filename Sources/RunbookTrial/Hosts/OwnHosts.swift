@@ -19,7 +19,7 @@ struct OwnHosts: TrialSite {
     connection: [String],
     asksSudoPassword: Bool, _ options: Trial.Options, notice: @escaping @Sendable (String) -> Void
   ) async throws(CommandError) {
-    let plan = loaded.plan.withoutPeople
+    let plan = loaded.plan.forTrial
     let directory = Path.absolute(Path.directory(of: plan.origin.file))
     let binding = try await HostPlaces.resolve(binding, access)
     do throws(SecretProblem) {
@@ -63,10 +63,13 @@ struct OwnHosts: TrialSite {
       state.remove()
       return []
     }
-    return [
-      "The hosts are as the last round left them. Its steps:  reprise history --state "
-        + Commands.quoted(state.path)
-    ]
+    guard let last = try? await shared.store.find(nil), last.state != .ended(.rolledBack) else {
+      return [
+        "The hosts are as the rollback left them. Its steps:  reprise history --state "
+          + Commands.quoted(state.path)
+      ]
+    }
+    return ["The run is not rolled back. To undo it:  " + undo]
   }
 }
 

@@ -23,33 +23,45 @@ struct RunbookCopy: Sendable {
   ) {
     source = Path.absolute(Path.directory(of: loaded.plan.origin.file))
     guard BuiltInRunbooks.file(loaded.plan.origin.file) == nil else { return }
-    let words = (Array(loaded.texts.values) + binding.inputs.values.map(\.environmentText)).flatMap
-    { text in
-      text.split { !$0.isLetter && !$0.isNumber && !"./_+-".contains($0) }
-    }
+    let texts = Array(loaded.texts.values)
+    let words = (texts + binding.inputs.values.map(\.environmentText)).flatMap(Self.words)
     let named = Set(words.map { String($0.trimmingPrefix("./").prefix { $0 != "/" }) })
-    let entries = TextFile.names(in: source).sorted()
+    let entries = Self.entries(of: source)
     let isHome = (Path.absolute(home ?? "/") + "/").hasPrefix(Path.join(source, ""))
     let usual = entries.filter { named.contains($0) || !$0.hasPrefix(".") && $0 != "state" }
-    let all =
-      (isHome ? nil : walk(usual, isBounded: true)) ?? walk(
-        entries.filter(named.contains), isBounded: false) ?? []
+    let whole = isHome ? nil : walk(usual, isBounded: true)
+    let all = whole ?? walk(entries.filter(named.contains), isBounded: false) ?? []
 
     // Another runbook's secrets are as real as this one's.
-    let others = all.filter { $0.hasSuffix(".runbook") }.compactMap { file in
-      (try? TextFile.bytes(of: Path.join(source, file))).map {
-        (Path.directory(of: file), String(decoding: $0, as: UTF8.self))
-      }
+    let others = all.filter { $0.hasSuffix(".runbook") }.flatMap { file in
+      let text = String(
+        decoding: (try? TextFile.bytes(of: Path.join(source, file))) ?? [], as: UTF8.self)
+      return Self.secretPaths(in: text).flatMap { [$0, Path.join(Path.directory(of: file), $0)] }
     }
-    let declared = (others + loaded.texts.values.map { ("", $0) }).flatMap { directory, text in
-      text.matches(of: /secret\s+\w+\s+from\s+file\s+"([^"\n]+)"/).flatMap {
-        [String($0.1), Path.join(directory, String($0.1))]
-      }
+    let paths = others + texts.flatMap(Self.secretPaths) + binding.hosts.compactMap(\.identityFile)
+    let secrets = Set(paths.map { Path.absolute(Path.join(source, $0)) }).filter {
+      $0.hasPrefix(source + "/")
     }
-    let secrets = Set(
-      (declared.map { Path.join(source, $0) } + binding.hosts.compactMap(\.identityFile)).map(
-        Path.absolute))
-    files = all.filter { !secrets.contains(Path.join(source, $0)) }
+    files = all.filter { file in
+      !secrets.contains { (Path.join(source, file) + "/").hasPrefix($0 + "/") }
+    }
+  }
+
+  /// Every word of a `secret` declaration's file name or command, since any of them may be a path.
+  private static func secretPaths(in text: String) -> [String] {
+    let declaration =
+      /secret\s+\w+\s+from\s+(?:(?:command\s+)?file\s+"([^"\n]+)"|command\s+`+([^`]+))/
+    return text.matches(of: declaration).flatMap { match in
+      match.1.map { [String($0)] } ?? words(of: String(match.2 ?? ""))
+    }
+  }
+
+  private static func words(of text: String) -> [String] {
+    text.split { !$0.isLetter && !$0.isNumber && !"./_+-".contains($0) }.map(String.init)
+  }
+
+  private static func entries(of directory: String) -> [String] {
+    TextFile.names(in: directory).filter { $0 != "." && $0 != ".." }
   }
 
   /// Nil if it is bounded and finds too much. Links are not followed.
@@ -65,7 +77,7 @@ struct RunbookCopy: Sendable {
       found.append(entry)
       bytes += status.st_size
       if kind == S_IFDIR {
-        pending += TextFile.names(in: path).filter { $0 != "." && $0 != ".." }.map {
+        pending += Self.entries(of: path).map {
           entry + "/" + $0
         }
       }
@@ -87,7 +99,10 @@ struct RunbookCopy: Sendable {
   static func unpack(_ archive: String, in container: String) async throws(TrialError) {
     try await run(
       "/bin/sh",
-      ["-c", #"exec podman cp - "$2" <"$1""#, "sh", archive, "\(container):\(directory)"])
+      [
+        "-c", #"TMPDIR=${1%/*} exec podman cp - "$2" <"$1""#, "sh", archive,
+        "\(container):\(directory)",
+      ])
   }
 
   private static func run(_ program: String, _ arguments: [String], input: [UInt8] = [])

@@ -66,7 +66,7 @@ actor ThrowawayHosts: TrialSite {
     let transport = SupervisedTransport(
       dialer: PodmanDialer(local: local, containers: containers, users: ground.users))
     self.transport = transport
-    var plan = sample.plan.withoutPeople.withoutReboots
+    var plan = sample.plan.forTrial.withoutReboots
     plan.origin.file = Path.join(RunbookCopy.directory, Path.name(of: plan.origin.file))
     let localHost = try await LocalHost(
       podman.name + "-local", shells[shells.count - 1], plan, ground.binding)

@@ -18,6 +18,9 @@ struct Progression: Sendable {
   private(set) var actions: Int = 0
   /// The steps whose actions have run, in order.
   private(set) var done: [Instance] = []
+  /// Those, and the ones whose actions have failed.
+  private(set) var ran: Set<StepPath> = []
+  private(set) var hasCrossedPoint: Bool = false
   /// Each task's latest attempt at its action.
   private(set) var attempts: [TaskID: AttemptKey] = [:]
   private var begun: Set<Instance> = []
@@ -47,6 +50,8 @@ struct Progression: Sendable {
         actions += 1
       case .taskEnded(let id, let outcome):
         let wasRunning = running.remove(Timeline.Work(task: id, isRollback: false)) != nil
+        if wasRunning, outcome != .satisfied { ran.insert(id.step) }
+        if case .noReturn? = index.step(id.step)?.rollback { hasCrossedPoint = true }
         if wasRunning, outcome == .done, !done.contains(id.instance) { done.append(id.instance) }
       case .rollbackTaskEnded(let id, _): running.remove(Timeline.Work(task: id, isRollback: true))
       default: break

@@ -17,10 +17,12 @@ actor Round {
     /// The steps whose actions have run, and the number of actions.
     var done: [Instance] = []
     var actions: Int = 0
+    var ran: Set<StepPath> = []
     /// An action that stays has followed one that is undone.
     var isMixed: Bool = false
     var hasCrossedPoint: Bool = false
     var repetition: Repetition?
+    var stale: [Stale] = []
     var failure: RunFailure?
   }
 
@@ -29,6 +31,13 @@ actor Round {
     var step: StepPath
     var statuses: [Target: Int] = [:]
     var changes: [HostChange] = []
+  }
+
+  /// What is as before only when a `no rollback` step runs again, as after a reload.
+  struct Stale: Sendable {
+    var step: StepPath
+    var changes: [HostChange]
+    var checks: [CheckAnswers.Question]
   }
 
   private let run: RoundRun
@@ -44,8 +53,8 @@ actor Round {
   /// The answers before the first action that is undone; and, in a mixed round, around the last step.
   private var answers: (first: CheckAnswers, beforeLast: CheckAnswers?, afterUndo: CheckAnswers?) =
     (.init(), nil, nil)
-  /// The end of what each action has printed on its standard error.
-  private var errors: [AttemptKey: [UInt8]] = [:]
+  /// The end of what each action has printed.
+  private var printed: [AttemptKey: [UInt8]] = [:]
   private var problem: TrialError?
 
   init(_ run: RoundRun, _ excuses: Excuses, interruption: Progression.Interruption?) {
@@ -55,9 +64,9 @@ actor Round {
   }
 
   /// - Parameters:
-  ///   - passesPoints: whether to roll back a run that has crossed a point of no return, as far as that goes.
+  ///   - isThrowaway: nobody needs the hosts afterwards, so the round may go past a point of no return.
   ///   - reported: the names of differences that are not worth waiting for again.
-  func play(passesPoints: Bool, reported: Set<String>) async throws(TrialError) -> Outcome {
+  func play(isThrowaway: Bool, reported: Set<String>) async throws(TrialError) -> Outcome {
     answers.first = await run.askChecks(isPatient: true)
     outcome.firstAnswers = answers.first
     _ = try await run.hosts.look()
@@ -70,13 +79,15 @@ actor Round {
     {
       (end, state) = try await drive(session)
     }
-    (outcome.done, outcome.actions) = (progression.done, progression.actions)
+    (outcome.done, outcome.actions, outcome.ran) = (
+      progression.done, progression.actions, progression.ran
+    )
     outcome.hasCrossedPoint = !state.barrier().isEmpty
     guard end == .ended(.succeeded) || end == .journalFailed(TappedJournal.stop) else {
-      outcome.failure = RunFailure(end, state, isRollback: false, errors: errors)
+      outcome.failure = RunFailure(end, state, isRollback: false, printed: printed)
       return outcome
     }
-    if outcome.hasCrossedPoint, !passesPoints { return outcome }
+    if outcome.hasCrossedPoint, !isThrowaway { return outcome }
     try await repeatLastAction()
 
     progression.interruption = nil
@@ -88,10 +99,11 @@ actor Round {
       outcome.hasCrossedPoint
       && !state.tasks.values.contains { $0.isUndoneBadly || $0.doubt != nil }
     guard end == .ended(.rolledBack) || isHalted else {
-      outcome.failure = RunFailure(end, state, isRollback: true, errors: errors)
+      outcome.failure = RunFailure(end, state, isRollback: true, printed: printed)
       return outcome
     }
     try await judge(state, reported: reported)
+    if isThrowaway, last == nil, outcome.isMixed, !outcome.hasCrossedPoint { try await findStale() }
     return outcome
   }
 
@@ -115,8 +127,8 @@ actor Round {
 
   private func take(_ entries: [JournalEntry]) async -> Int? {
     for entry in entries {
-      guard case .outputReceived(let key, .error, _, _, _) = entry.fact.event else { continue }
-      errors[key] = Array((errors[key, default: []] + entry.output).suffix(4096))
+      guard case .outputReceived(let key, _, _, _, _) = entry.fact.event else { continue }
+      printed[key] = Array((printed[key, default: []] + entry.output).suffix(4096))
     }
     let events = entries.map(\.fact.event)
     let count = progression.take(events)
@@ -152,6 +164,9 @@ actor Round {
     outcome.timeline.periods.append(current)
 
     let begun = work.subtracting(current.work).filter { !$0.isRollback }
+    if progression.hasCrossedPoint, !outcome.hasCrossedPoint {
+      (outcome.hasCrossedPoint, hasKept, outcome.isMixed) = (true, true, hasUndoable)
+    }
     if begun.contains(where: { !stays($0) }) {
       if hasKept, !hasUndoable { answers.first = try await askMidway() }
       if outcome.isMixed, begun.contains(where: { $0.task.instance == last }) {
@@ -199,11 +214,13 @@ actor Round {
     let hasCrossedPoint = outcome.hasCrossedPoint
     var isFirst = true
     while true {
-      outcome.verdict = outcome.timeline.verdict(excuses) { task in
+      outcome.verdict = outcome.timeline.verdict(excuses) {
+        isSetAside($0, by: state.runID)
+      } stays: { task in
         stays(.init(task: task, isRollback: false))
           || hasCrossedPoint && state.tasks[task]?.undo == TaskState.RollbackProgress.none
       }
-      if !hasCrossedPoint, hasUndoable, isFirst || !outcome.checks.isEmpty {
+      if hasUndoable, isFirst || !outcome.checks.isEmpty {
         judge(await run.askChecks())
       }
       let changes = outcome.verdict.leftovers.map(\.change).filter {
@@ -211,7 +228,7 @@ actor Round {
       }
       let checks = outcome.checks.filter { !reported.contains($0.key.name) }
       let isDown =
-        changes.contains { !$0.item.isFile && $0.after == nil } || checks.values.contains(false)
+        changes.contains { $0.item.isActivity && $0.after == nil } || checks.values.contains(false)
       if changes.isEmpty && checks.isEmpty
         || ContinuousClock.now - start > .seconds(isDown ? 10 : 2)
       {
@@ -223,6 +240,45 @@ actor Round {
       let late = try await run.hosts.look().filter { known.contains($0.item) }
       outcome.timeline.periods.append(Timeline.Period(work: [], changes: late))
       isFirst = false
+    }
+  }
+
+  /// What is named after the run, and the directory of a `stash`.
+  private func isSetAside(_ leftover: Timeline.Leftover, by run: String) -> Bool {
+    if case .stash? = leftover.step.flatMap(index.step)?.action {
+      return leftover.change.after?.isDirectory == true
+    }
+    return leftover.isByRollback && leftover.change.item.name.contains(run)
+  }
+
+  /// Repeats each `no rollback` action that has left no data. If that restores something, it had put an earlier change
+  /// into effect, which is still there.
+  private func findStale() async throws(TrialError) {
+    let firsts = Dictionary(outcome.timeline.periods.flatMap(\.changes).map { ($0.item, $0) }) {
+      first, _ in first
+    }
+    var turned = Array(outcome.doubtfulChecks.keys)
+    for path in outcome.done.map(\.path).withoutRepeats {
+      let kept = outcome.verdict.kept.filter { $0.value == path }.keys
+      guard let step = index.step(path), case (.run?, .refused) = (step.action, step.rollback),
+        kept.allSatisfy({
+          $0.isActivity || $0.name.hasSuffix(":settings") || $0.name.hasPrefix("/run/")
+        }),
+        !kept.isEmpty || !turned.isEmpty
+      else { continue }
+      for (task, key) in progression.attempts where task.step == path {
+        _ = try await run.repeatAction(key)
+      }
+      let restored = try await run.hosts.lookUntilQuiet(for: .seconds(1), excuses).filter {
+        kept.contains($0.item) && $0.after == firsts[$0.item]?.before
+      }
+      let now = await run.askChecks()
+      let checks = turned.filter { now.holds[$0] == answers.first.holds[$0] }
+      turned.removeAll(where: checks.contains)
+      if restored.isEmpty, checks.isEmpty { continue }
+      let changes = restored.map { HostChange(item: $0.item, before: $0.after, after: $0.before) }
+      outcome.stale.append(
+        Stale(step: path, changes: changes.sorted { $0.item < $1.item }, checks: checks))
     }
   }
 

@@ -8,11 +8,13 @@ struct RunFailure: Sendable {
   let isRollback: Bool
   private(set) var step: StepPath?
   private(set) var text: String
-  /// The failed check, and the end of what the code has printed.
+  /// Nil for the usual one.
+  private(set) var remedy: String?
+  /// The failed check or code, and the end of what the code has printed.
   private(set) var details: [String] = []
 
-  /// - Parameter errors: the standard error of each attempt.
-  init(_ end: DriveEnd, _ state: RunState, isRollback: Bool, errors: [AttemptKey: [UInt8]]) {
+  /// - Parameter printed: the end of each attempt's output.
+  init(_ end: DriveEnd, _ state: RunState, isRollback: Bool, printed: [AttemptKey: [UInt8]]) {
     self.isRollback = isRollback
     text =
       switch end {
@@ -26,9 +28,9 @@ struct RunFailure: Sendable {
     for task in tasks {
       let place = task.id.host.map { " on " + $0 } ?? ""
       if case .ended(.failed(let failure)) = task.undo {
-        describe(task, "its rollback fails" + place, failure, isRollback: true, state, errors)
+        describe(task, "its rollback fails" + place, failure, isRollback: true, state, printed)
       } else if case .failed(let failure)? = task.outcome, !isRollback {
-        describe(task, "it fails" + place, failure, isRollback: false, state, errors)
+        describe(task, "it fails" + place, failure, isRollback: false, state, printed)
       } else if let doubt = task.doubt {
         (step, text) = (
           task.id.step, "it needs an operator: " + FailureWords.of(doubt, host: task.id.host)
@@ -39,6 +41,13 @@ struct RunFailure: Sendable {
       }
       return
     }
+    if let asked = state.questions.first.flatMap({ state.index.step($0.step) }),
+      let name = asked.askedValue?.name
+    {
+      (step, text) = (asked.path, "the test gives no answer for `\(name)`")
+      remedy =
+        "put it into tests/\(state.plan.name).test:  test NAME { step \(asked.name) { output \(name) = … } }"
+    }
     for (instance, stepState) in state.steps {
       if let failure = stepState.failure {
         (step, text) = (instance.path, FailureWords.of(failure))
@@ -48,14 +57,18 @@ struct RunFailure: Sendable {
 
   private mutating func describe(
     _ task: TaskState, _ lead: String, _ failure: Failure, isRollback: Bool, _ state: RunState,
-    _ errors: [AttemptKey: [UInt8]]
+    _ printed: [AttemptKey: [UInt8]]
   ) {
     step = task.id.step
     text =
       lead + ": "
       + FailureWords.of(failure, task.lastAnswers, action: isRollback ? "its code" : "the action")
     guard let answer = failure.answer(among: task.lastAnswers) else {
-      details = Self.tail(of: task.attempts.last.flatMap { errors[$0] } ?? [])
+      let step = state.index.step(task.id.step)
+      let code = isRollback ? step?.rollbackCodes.first : step?.action?.code
+      details =
+        (code.map { [Printable.text($0.firstLine)] } ?? [])
+        + Self.tail(of: task.attempts.last.flatMap { printed[$0] } ?? [])
       return
     }
     let check = state.index.step(task.id.step)?.check(

@@ -7,6 +7,8 @@ import RunbookReport
 struct TrialFindings {
   private let index: PlanIndex
   private let redactor: Redactor
+  /// For a step that fails.
+  private let advice: String
   private(set) var all: [RehearsalFinding] = []
   /// The names of the items and checks that have a finding.
   private(set) var reported: Set<String> = []
@@ -14,8 +16,8 @@ struct TrialFindings {
 
   private static let mostItems: Int = 6
 
-  init(_ plan: Plan, hiding redactor: Redactor) {
-    (index, self.redactor) = (PlanIndex(plan), redactor)
+  init(_ plan: Plan, hiding redactor: Redactor, advice: String) {
+    (index, self.redactor, self.advice) = (PlanIndex(plan), redactor, advice)
   }
 
   var hasErrors: Bool { all.contains(where: \.isError) }
@@ -44,13 +46,25 @@ struct TrialFindings {
       add(new.filter { $0.step == step }, of: step, when: when)
     }
     add(round.checks, when: when, isError: true)
+    for stale in round.stale where reported.insert("effect of " + stale.step).inserted {
+      reported.formUnion(stale.checks.map(\.name))
+      let checks = stale.checks.map { Printable.text($0.check.text) + "  answers as after the run" }
+      add(
+        RehearsalFinding(
+          step: stale.step,
+          text: "it puts an earlier change into effect, which stays in effect after the rollback",
+          details: Self.lines(of: stale.changes) + Set(checks).sorted(),
+          remedy: "run its code as the `apply` of that change, or in that step's `rollback` too"))
+    }
   }
 
   /// Adds the warnings of the whole run, for the checks that no round has found to be wrong.
   mutating func warn(of whole: Round.Outcome) {
     let workers = Set(excused.kept.values)
-    add(
-      whole.doubtfulChecks.filter { !workers.contains($0.key.task.step) }, when: "", isError: false)
+    let doubtful = whole.doubtfulChecks.filter {
+      !whole.hasCrossedPoint && !workers.contains($0.key.task.step)
+    }
+    add(doubtful, when: "", isError: false)
     for (path, answers) in Dictionary(grouping: whole.firstAnswers.holds, by: \.key.task.step)
       .sorted(by: { $0.key < $1.key })
     where index.step(path)?.changesHost == true && index.step(path)?.unless == []
@@ -70,10 +84,11 @@ struct TrialFindings {
     let remedy =
       failure.isRollback
       ? "fix its `rollback`; it must work wherever the run stops"
-      : "fix the step, or give the test hosts what it needs"
+      : advice
     add(
       RehearsalFinding(
-        step: failure.step, text: failure.text + when, details: failure.details, remedy: remedy))
+        step: failure.step, text: failure.text + when, details: failure.details,
+        remedy: failure.remedy ?? remedy))
   }
 
   /// - Returns: whether the action has broken its claim.

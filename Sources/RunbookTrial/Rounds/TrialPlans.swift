@@ -3,13 +3,23 @@ import RunbookRehearsal
 
 /// Variants of a plan for trials on real hosts.
 extension Plan {
-  /// Lets anybody confirm and sends no notifications: a trial on test hosts concerns nobody else.
-  var withoutPeople: Plan {
-    var plan = mapSteps { step in
-      guard let question = step.question else { return step }
-      var step = step
-      step.action = step.askedValue == nil ? .confirm(question) : .ask(question)
-      return step
+  /// Concerns nobody else: anybody may confirm, no question waits, and no notification is sent. And a change can be
+  /// attributed: an action that stays does not run beside one that is undone.
+  var forTrial: Plan {
+    var plan = mapStatements { statement in
+      switch statement {
+      case .step(var step):
+        guard let question = step.question else { return statement }
+        (step.action, step.timeout) = (
+          step.askedValue == nil ? .confirm(question) : .ask(question), nil
+        )
+        return .step(step)
+      case .parallel(let block):
+        var kinds: Set<Bool> = []
+        Plan.forEachStep(in: [statement]) { if $0.changesHost { kinds.insert($0.canBeUndone) } }
+        return kinds.count > 1 ? .parallel(block.inTurn) : statement
+      default: return statement
+      }
     }
     plan.receivers = nil
     return plan
@@ -25,35 +35,34 @@ extension Plan {
     }
   }
 
-  /// Asks every check once, and reads the outputs that they need. No action runs, and no failure stops it.
+  /// Asks every check once, in a step of its own below its step's path, and reads the outputs that they need. No action
+  /// runs, and no failure keeps another check from being asked.
   ///
   /// - Parameter isPatient: the checks before the first action keep their `within`, since hosts may still be starting.
   func askingChecks(isPatient: Bool) -> Plan {
     var isWaiting = isPatient
-    var plan = mapSteps { step in
-      var step = step
-      if step.changesHost {
-        (step.action, step.unless, step.apply, step.validate, step.timeout) = (
-          nil, [], nil, nil, nil
-        )
-        step.outputs = step.outputs.filter { $0.source != nil }
-        isWaiting = false
+    var plan = mapStatements { statement in
+      switch statement {
+      case .step(let step):
+        if step.changesHost { isWaiting = false }
+        return .scope(
+          Scope(
+            path: step.path + "/checks", name: "checks", onFailure: .continue,
+            environment: step.environment,
+            body: step.takenApart(isPatient: isWaiting).map(Statement.step), origin: step.origin))
+      case .scope(var scope):
+        (scope.onFailure, scope.handsEndOn) = (.continue, nil)
+        return .scope(scope)
+      case .rolling(var rolling):
+        (rolling.onFailure, rolling.mayFailShare) = (.continue, .percent(100))
+        return .rolling(rolling)
+      case .forEach(var loop):
+        loop.onFailure = .continue
+        return .forEach(loop)
+      case .parallel, .firstOf, .group: return statement
       }
-      (step.requires, step.rollback, step.builtInRollbackChecks, step.retry) = (
-        [], .notNeeded, nil, nil
-      )
-      (step.isUndoneAtEnd, step.isApply, step.undoneBy, step.rollbackBlock) = (nil, nil, nil, nil)
-      (step.outputsInRollback, step.rerunIfInterrupted, step.onFailure) = (nil, false, .continue)
-      let readable = step.outputs.map(\.name)
-      step.checks = step.checks.filter { ($0.ownOutputs ?? []).allSatisfy(readable.contains) }.map {
-        check in
-        var once = check.withoutWaiting
-        if isWaiting { once.within = check.within }
-        return once
-      }
-      return step
     }
-    (plan.locks, plan.reports, plan.onFailure) = ([], [], .continue)
+    (plan.locks, plan.reports, plan.onFailure, plan.leavesFailedHostsOut) = ([], [], .continue, nil)
     return plan
   }
 
@@ -61,6 +70,20 @@ extension Plan {
     var steps: [Step] = []
     forEachStep { steps.append($0) }
     return steps
+  }
+}
+
+extension Parallel {
+  /// One branch after the other, in an order that `after` allows.
+  fileprivate var inTurn: Parallel {
+    var (block, order) = (self, [Int]())
+    while let next = branches.indices.first(where: {
+      !order.contains($0) && branches[$0].after.allSatisfy(order.contains)
+    }) {
+      block.branches[next].after = order
+      order.append(next)
+    }
+    return block
   }
 }
 
@@ -72,5 +95,28 @@ extension Step {
     guard case .run? = action else { return nil }
     return rerunIfInterrupted
       ? "if interrupted rerun" : retry != nil && !checks.isEmpty ? "retry" : nil
+  }
+
+  /// Read-only steps: one for its outputs, under its own path, and one for each check.
+  fileprivate func takenApart(isPatient: Bool) -> [Step] {
+    var bare = Step(
+      path: path, name: name, group: group, condition: condition, when: when, user: user,
+      onFailure: .continue,
+      environment: environment, userEnvironment: userEnvironment, origin: origin)
+    (bare.isOnAnyHost, bare.delegate) = (isOnAnyHost, delegate)
+    var reader = bare
+    reader.action = askedValue == nil ? nil : action
+    reader.outputs = outputs.filter { $0.source != nil || askedValue != nil }
+    let askers = checks.enumerated().filter { _, check in
+      (check.ownOutputs ?? []).allSatisfy(reader.outputs.map(\.name).contains)
+    }.map { position, check in
+      var (step, once) = (bare, check.withoutWaiting)
+      if isPatient, !check.readsOwnOutputs { once.within = check.within }
+      once.ownOutputs = nil
+      (step.path, step.checks) = ("\(path)/\(position)", [once])
+      return (step: step, isLate: check.readsOwnOutputs)
+    }
+    return askers.filter { !$0.isLate }.map(\.step) + (reader.outputs.isEmpty ? [] : [reader])
+      + askers.filter(\.isLate).map(\.step)
   }
 }

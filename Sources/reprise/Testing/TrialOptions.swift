@@ -16,7 +16,7 @@ struct TrialOptions: ParsableArguments {
   var on: String?
   @Option(
     help: ArgumentHelp(
-      "A difference that does not count: /PATH, service:NAME, port:tcp/N or check:STEP, with * as a wildcard; may be repeated.",
+      "A difference that does not count: its name as a finding shows it, with * as a wildcard; may be repeated.",
       valueName: "pattern"))
   var ignore: [String] = []
   @Option(
@@ -35,6 +35,8 @@ struct TrialOptions: ParsableArguments {
   var kills: Int?
   @Flag(help: "With --image: stop at the first failed round, and keep its containers.")
   var keep: Bool = false
+  @Flag(help: "With --image: start every host of a large group.")
+  var allHosts: Bool = false
 
   private static let ownDirectories: [String] = [
     "/etc", "/home", "/opt", "/root", "/srv", "/usr/local", "/var/lib", "/var/spool", "/var/www",
@@ -44,13 +46,15 @@ struct TrialOptions: ParsableArguments {
 
   func validate() throws {
     if image != nil, on != nil { throw ValidationError("--image and --on exclude each other") }
-    if keep, image == nil { throw ValidationError("--keep requires --image") }
+    if keep || allHosts, image == nil {
+      throw ValidationError("--keep and --all-hosts require --image")
+    }
     if !isReal, stops != nil || !ignore.isEmpty {
       throw ValidationError("--stops and --ignore require --image or --on")
     }
     if let pattern = ignore.first(where: { !Excuses.isValid($0) }) {
       throw ValidationError(
-        "--ignore \(Printable.text(pattern)) matches nothing: start it with /, *, service:, port: or check:"
+        "--ignore \(Printable.text(pattern)) matches nothing: start it with /, *, service:, port:, postgres:, redis: or check:"
       )
     }
   }
@@ -79,7 +83,7 @@ struct TrialOptions: ParsableArguments {
   {
     let place: Trial.Place
     if let image = options.image {
-      place = .throwaway(image: image, keepsFailed: options.keep)
+      place = .throwaway(image: image, keepsFailed: options.keep, takesAllHosts: options.allHosts)
     } else {
       // An environment's hosts obey its freezes, also in a test.
       let chosen = try ChosenRunbook.parse([
