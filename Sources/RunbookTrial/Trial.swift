@@ -60,7 +60,7 @@ package struct Trial {
       let sample = HostSample(
         loaded.plan, binding, sources: Array(loaded.texts.values), isWhole: takesAll)
       account.hosts = sample.binding.hosts.count
-      site = ThrowawayHosts(image, loaded, sample, options)
+      site = ThrowawayHosts(image, loaded, sample, options, notice: progress)
       keepsFailed = keeps
     case .own(let access, let connection, let asks):
       site = try await OwnHosts(
@@ -98,7 +98,7 @@ package struct Trial {
     let hosts = try await site.hosts()
     findings = TrialFindings(hosts.plan, hiding: try await hosts.redactor(), advice: account.advice)
     let whole = try await play(nil, on: hosts)
-    findings.add(whole, of: nil, when: "", usual: whole.timeline)
+    findings.add(whole, of: nil, when: "", usual: whole)
     defer { if whole.failure == nil { findings.warn(of: whole) } }
     let schedule = TrialSchedule(
       whole, PlanIndex(hosts.plan), steps: options.steps, kills: options.kills)
@@ -114,7 +114,7 @@ package struct Trial {
       let what = last.map { "stops after `\($0.path)`" } ?? "is killed and resumed"
       progress("round \(number + 2) of \(schedule.rounds.count + 1): the run \(what)")
       let round = try await play(interruption, on: try await site.hosts())
-      findings.add(round, of: last, when: ", if the run \(what)", usual: whole.timeline)
+      findings.add(round, of: last, when: ", if the run \(what)", usual: whole)
     }
   }
 

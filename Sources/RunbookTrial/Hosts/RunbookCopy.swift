@@ -91,8 +91,10 @@ struct RunbookCopy: Sendable {
     guard !files.isEmpty else { return nil }
     let archive = Path.join(state.path, "runbooks.tar")
     let list = files.flatMap { Array("./\($0)\0".utf8) }
+    // `podman cp` fails if it has not read the padding after the last entry, so there is none.
     try await Self.run(
-      "tar", ["-cf", archive, "-C", source, "--no-recursion", "--null", "-T", "-"], input: list)
+      "tar", ["-cf", archive, "-b", "1", "-C", source, "--no-recursion", "--null", "-T", "-"],
+      input: list)
     return archive
   }
 

@@ -23,6 +23,7 @@ actor ThrowawayHosts: TrialSite {
   private let loaded: RunbookDirectory.Loaded
   private let sample: HostSample
   private let options: Trial.Options
+  private let notice: @Sendable (String) -> Void
   private let podman: Podman = Podman()
   private let local: LocalDialer = LocalDialer()
   private var sweeper: Sweeper?
@@ -34,11 +35,18 @@ actor ThrowawayHosts: TrialSite {
 
   /// Keeps a container up, and reaps what ends in it.
   private static let idle: String = "while :; do sleep 3600 & wait; done"
+  /// Where it may not mount, systemd does without a service's sandbox, except for these settings.
+  private static let systemd: String = #"""
+    mkdir -p /run/systemd/system/service.d
+    printf '[Service]\nBindReadOnlyPaths=\nTemporaryFileSystem=\n' >/run/systemd/system/service.d/reprise.conf
+    exec /lib/systemd/systemd
+    """#
 
   init(
     _ image: String, _ loaded: RunbookDirectory.Loaded, _ sample: HostSample,
-    _ options: Trial.Options
+    _ options: Trial.Options, notice: @escaping @Sendable (String) -> Void
   ) {
+    self.notice = notice
     (imageName, self.loaded, self.sample, self.options) = (image, loaded, sample, options)
   }
 
@@ -164,7 +172,7 @@ actor ThrowawayHosts: TrialSite {
     let command = host == nil || Self.isShell(ground.image.command) ? [] : ground.image.command
     let script =
       #"printf '%s\n' "$1" >>/etc/hosts; printf '%s\n' "$2" >/etc/reprise-host; shift 2; "#
-      + (hasSystemd ? "exec /lib/systemd/systemd" : #"[ $# = 0 ] || { "$@" & }; "# + Self.idle)
+      + (hasSystemd ? Self.systemd : #"[ $# = 0 ] || { "$@" & }; "# + Self.idle)
     let container = containers[destination.target] ?? ""
     try await podman.start(
       container, from: ground.image,
@@ -190,6 +198,14 @@ actor ThrowawayHosts: TrialSite {
       done
       """
     let complaint = String(decoding: try await shell.run(code), as: UTF8.self).trimmed
+    if rounds == 1 {
+      let failed = try await shell.run(
+        "systemctl list-units --failed --plain --no-legend | cut -d ' ' -f 1")
+      let units = String(decoding: failed, as: UTF8.self).split(separator: "\n").map(String.init)
+      if !units.isEmpty {
+        notice("warning: \(Words.list(units)) failed at the boot of \(Words.host(host))")
+      }
+    }
     guard complaint.isEmpty else {
       throw .setUp(
         "\(Words.host(host)) has not booted in three minutes: \(Printable.text(complaint))",

@@ -7,6 +7,7 @@ import RunbookRehearsal
 actor Round {
   /// What a round has seen.
   struct Outcome: Sendable {
+    var run: String = ""
     var timeline: Timeline = Timeline()
     var verdict: Timeline.Verdict = Timeline.Verdict()
     /// The checks that give another answer than before, each with its last answer.
@@ -74,6 +75,7 @@ actor Round {
     var (end, state) = try await drive(
       try await journaled { () throws(JournalError) in try await run.begin() })
     let id = state.runID
+    outcome.run = id
     if last == nil, end == .journalFailed(TappedJournal.stop),
       let session = try await journaled({ () throws(JournalError) in try await run.resume(id) })
     {

@@ -65,10 +65,13 @@ struct RunFailure: Sendable {
       + FailureWords.of(failure, task.lastAnswers, action: isRollback ? "its code" : "the action")
     guard let answer = failure.answer(among: task.lastAnswers) else {
       let step = state.index.step(task.id.step)
+      let attempt = task.attempts.last {
+        (state.attempts[$0]?.attempt.purpose == .rollback) == isRollback
+      }
       let code = isRollback ? step?.rollbackCodes.first : step?.action?.code
       details =
         (code.map { [Printable.text($0.firstLine)] } ?? [])
-        + Self.tail(of: task.attempts.last.flatMap { printed[$0] } ?? [])
+        + Self.tail(of: attempt.flatMap { printed[$0] } ?? [])
       return
     }
     let check = state.index.step(task.id.step)?.check(

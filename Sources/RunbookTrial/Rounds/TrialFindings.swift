@@ -31,12 +31,15 @@ struct TrialFindings {
   /// - Parameters:
   ///   - when: the round, as in "after `drain`"; empty for the whole run.
   ///   - usual: the whole run, which tells what differs between any two runs.
-  mutating func add(_ round: Round.Outcome, of last: Instance?, when: String, usual: Timeline) {
+  mutating func add(_ round: Round.Outcome, of last: Instance?, when: String, usual: Round.Outcome)
+  {
     if let failure = round.failure { return add(failure, when: when) }
     // A rollback is not to blame for what a second run of the action has done.
-    if let last, let repetition = round.repetition, add(repetition, usual: usual.results(of: last))
-    {
-      return
+    if let last, let repetition = round.repetition {
+      let results = usual.timeline.results(of: last).map { item, state in
+        (HostItem(host: item.host, name: item.name.replacing(usual.run, with: round.run)), state)
+      }
+      if add(repetition, usual: Dictionary(results) { $1 }) { return }
     }
     excused.noise.formUnion(round.verdict.noise)
     excused.ignored.formUnion(round.verdict.ignored)
