@@ -197,7 +197,13 @@ actor ThrowawayHosts: TrialSite {
         sleep 0.1
       done
       """
-    let complaint = String(decoding: try await shell.run(code), as: UTF8.self).trimmed
+    guard let said = try? await shell.run(code) else {
+      throw .setUp(
+        "systemd does not start on \(Words.host(host))",
+        help:
+          "it needs a cgroup that this user may change; use cgroup v2 and a login session, or root")
+    }
+    let complaint = String(decoding: said, as: UTF8.self).trimmed
     if rounds == 1 {
       let failed = try await shell.run(
         "systemctl list-units --failed --plain --no-legend | cut -d ' ' -f 1")
