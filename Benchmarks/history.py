@@ -49,7 +49,8 @@ class SQLite:
             db.executemany(f"INSERT INTO {table} ({COLUMNS[table]}) VALUES ({marks})", rows)
 
     def settle(self) -> None:
-        pass
+        """Moves the log into the file, so that `size` counts it."""
+        self.select("PRAGMA wal_checkpoint(TRUNCATE)")
 
     def size(self) -> int:
         return os.path.getsize(f"{self.place}/reprise.sqlite")
