@@ -26,7 +26,7 @@ package enum Obstacle: Sendable {
     if overrides.contains(.laterRuns) { return nil }
     let later = try await overtakers(
       of: state, after: before ?? state, with: correction,
-      isTakeover: Person.isStandby && before != nil, in: store)
+      lostAt: Person.isStandby ? before?.lastEventAt : nil, in: store)
     return later.isEmpty ? nil : .laterRuns(later)
   }
 
@@ -49,12 +49,12 @@ package enum Obstacle: Sendable {
   /// A rewind is a rollback first, and then a resume.
   @MainActor static func overtakers(
     of state: RunState, after before: RunState, with correction: Correction? = nil,
-    isTakeover: Bool = false, in store: any RunStore
+    lostAt: Timestamp? = nil, in store: any RunStore
   ) async throws(JournalError) -> [LaterRun] {
     if state.isBeingCancelled || expectsOtherRuns(before) { return [] }
     if state.isBeingUndone { return try await LaterRun.all(after: state, in: store) }
     let ahead = try await LaterRun.all(
-      overtaking: state.corrected, anew: correction != nil, isTakeover: isTakeover, in: store)
+      overtaking: state.corrected, anew: correction != nil, lostAt: lostAt, in: store)
     guard state.corrections.rewind != nil || correction == .rewind else { return ahead }
     return try await ahead
       + LaterRun.all(after: state, forRewind: true, in: store).filter { run in

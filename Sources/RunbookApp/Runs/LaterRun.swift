@@ -38,9 +38,9 @@ package struct LaterRun: Sendable {
   ///
   /// - Parameters:
   ///   - anew: no earlier override counts.
-  ///   - isTakeover: a standby continues it for an engine that was lost.
+  ///   - lostAt: if a standby takes it over, its engine's last event.
   @MainActor static func all(
-    overtaking old: RunState, anew: Bool, isTakeover: Bool, in store: any RunStore
+    overtaking old: RunState, anew: Bool, lostAt: Timestamp?, in store: any RunStore
   )
     async throws(JournalError) -> [LaterRun]
   {
@@ -55,7 +55,8 @@ package struct LaterRun: Sendable {
     ]
     let since = passed.compactMap(\.self).max() ?? started
     return try await all(
-      meeting: own, of: old, for: isTakeover ? .takeover : .resume, in: store, from: since
+      meeting: own, of: old, for: .resume(besideUntil: lostAt.map { $0 + takeoverTime }), in: store,
+      from: since
     ) { run in
       if run.isOneOff { return nil }
       // What an older run did before this one's first change is not later work in any sense.
@@ -63,7 +64,20 @@ package struct LaterRun: Sendable {
     }
   }
 
-  private enum Purpose { case resume, takeover, rollback, preview }
+  private enum Purpose: Equatable {
+    /// Without a lock, runs of one runbook may run side by side, as those do that began until then.
+    case resume(besideUntil: Timestamp?)
+    case rollback, preview
+
+    var isResume: Bool { self != .rollback && self != .preview }
+
+    func isLater(_ run: RunSummary) -> Bool {
+      if case .resume(let end) = self { end.map { run.started > $0 } ?? true } else { false }
+    }
+  }
+
+  /// The milliseconds for which a lost engine's run may still look as if it were running.
+  private static let takeoverTime: Int = 60_000
 
   /// Looks in the state, and then in the archives that have runs of that time.
   ///
@@ -73,7 +87,7 @@ package struct LaterRun: Sendable {
     from earliest: Timestamp, since start: (RunSummary) -> Timestamp?
   ) async throws(JournalError) -> [LaterRun] {
     let sharesSomething = !(old.lockNamesOfPlan + old.lockNames).isEmpty || !own.files.isEmpty
-    guard sharesSomething || purpose == .resume else { return [] }
+    guard sharesSomething || purpose.isResume else { return [] }
     let query = RunQuery(activeSince: earliest) { [name = old.identity.name] in
       $0.hasStarted && (sharesSomething || $0.identity.name == name)
     }
@@ -144,7 +158,7 @@ package struct LaterRun: Sendable {
         isSamePlace ? state.declaredLockNames.filter(old.declaredLockNames.contains) : []
       // Two runs of one runbook, each with a `--limit` of its own.
       let isApart =
-        [.resume, .takeover].contains(purpose) && !changes.hasLocalChanges
+        purpose.isResume && !changes.hasLocalChanges
         && run.identity == old.identity
         && changes.hosts.allSatisfy { name in
           old.binding.outside?.contains { $0.name == name } == true
@@ -155,10 +169,9 @@ package struct LaterRun: Sendable {
         : (state.lockNamesOfPlan + state.lockNames).withoutRepeats.filter(locks.contains)
           .unlessEmpty
           ?? Set(namesakes).union(onHosts.keys).sorted()
-      // A runbook's locks say which of its runs depend on each other. Without any, they may run side by side, which
-      // the loss of an engine does not change.
+      // A runbook's locks say which of its runs depend on each other.
       let isRepetition =
-        purpose == .resume && locks.isEmpty && run.identity.name == old.identity.name
+        purpose.isLater(run) && locks.isEmpty && run.identity.name == old.identity.name
         && changes.commanded.contains { target in
           target.name.flatMap(state.host(named:)).map(ownTargets.contains)
             ?? (run.identity == old.identity && changes.hosts.isEmpty)
