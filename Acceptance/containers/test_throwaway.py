@@ -18,7 +18,9 @@ IMAGE = "web-host"
 def engine():
     with engines.podman() as engine:
         engine.start("model")
-        engine.sh("model", "echo hello >/etc/motd; mkdir -p /srv/a/b; echo old >/srv/a/b/deep")
+        engine.sh(
+            "model", "echo hello >/etc/motd; mkdir -p /srv/a/b /var/log; echo old >/srv/a/b/deep"
+        )
         engine.client("commit", '--change=CMD ["sh"]', "model", IMAGE)
         engine.remove("model")
         yield engine
@@ -78,18 +80,21 @@ def test_an_action_that_claims_so_is_repeated(bench):
         step s on web { run `touch /dev/shm/on` check `test -e /dev/shm/on` rollback `true` }""",
         """step set on web { write "/etc/motd" { content "new" } }
         step s on web { run `cat /etc/motd >/dev/shm/live` check `grep new /dev/shm/live` no rollback "a reload" }""",
+        """first of { phase one { step try on web { check `false` } }
+          phase two { step s on web { run `touch /dev/shm/on` check `test -e /dev/shm/on` rollback `true` } } }""",
     ],
-    ids=["batch", "item", "second check", "parallel", "point of no return", "reload"],
+    ids=["batch", "item", "second check", "parallel", "point of no return", "reload", "first of"],
 )
 def test_no_block_hides_a_broken_rollback(bench, steps):
     bench.hosts(2)
     failure = bench.test(steps, status=1)
-    assert failure.startswith("s: "), failure
+    assert re.match("(two/)?s: ", failure), failure
 
 
 def test_what_is_left_on_purpose_is_excused(bench):
     steps = """step aside on web { stash "/srv/a/b/*" to "/srv/stash/logs" }
     step new on web { run `. /etc/reprise-host; cd ..; touch /srv/new` rollback `mv /srv/new /srv/new-$reprise_run` }
+    step tell on web { run `echo up >/var/log/app` check `grep -s up /var/log/app || exit 1` rollback `true` }
     step backup on web { run `cp /etc/motd /srv/backup` check `test -e /srv/backup` no rollback "a backup" }
     step warm on web { run `touch /dev/shm/on` check `test -e /dev/shm/on` no rollback "a cache" }"""
     bench.test(steps, "--stops=0", status=0)
@@ -138,7 +143,7 @@ def test_nothing_real_is_reachable(bench, engine):
         secret two from file "token"
         secret three from command `touch {bench.home}/asked; cat {bench.home}/private`
         secret four from prompt
-        secret five from command `cat vault/key`
+        secret five from command `cat vault/k*`
         report "{bench.home}/report.md"
         step here {{ {closed} }}
         step there on web {{ {closed} }}

@@ -52,3 +52,11 @@ def test_a_stopped_service_an_acl_and_a_forgotten_reload_are_found(bench):
     )
     blamed = {line.split(":")[0] for line in failure.splitlines() if not line.startswith(" ")}
     assert blamed == {"stop", "share", "page"}
+
+
+def test_a_database_that_cannot_be_dumped_is_named(bench):
+    bench.write("runbooks/hosts.csv", "name,address,role\ndb-1,127.0.9.1,db\n")
+    steps = """hosts db where role == "db"
+    step hide on db { run `chmod 0 /usr/lib/postgresql/*/bin/pg_dump` no rollback "a test" }"""
+    assert "can't be dumped on db-1" in bench.test(steps, status=0)
+    bench.hosts(1)

@@ -121,7 +121,9 @@ package struct Examination: Sendable {
     judgeDone(other)
     if let interruption {
       judgeRollback(other)
-      judgeEnd(other.end, after: interruption)
+      // What an action had printed when its host failed may be cut short, which has a warning of its own.
+      let hasLostOutput = other.asked.keys.contains { step($0.step)?.outputs.contains { $0.source == nil && $0.defaultValue == nil } == true }
+      if !hasLostOutput { judgeEnd(other.end, after: interruption) }
     }
     for finding in found where !findings.contains(finding) { findings.append(finding) }
     var end = other.end

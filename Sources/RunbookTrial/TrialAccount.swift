@@ -12,6 +12,8 @@ struct TrialAccount {
   var hasCrossedPoint: Bool = false
   private var kinds: [Target: Set<String>] = [:]
   private var ran: Set<StepPath> = []
+  /// The steps whose checks could be asked without an action's outputs.
+  private var asked: Set<StepPath> = []
   private var counts: (checks: Int, stops: Int, repeats: Int, kills: Int) = (0, 0, 0, 0)
   private var hasCompared: Bool = false
 
@@ -26,6 +28,7 @@ struct TrialAccount {
   ) {
     self.kinds = kinds
     ran.formUnion(round.ran)
+    asked.formUnion(round.firstAnswers.holds.keys.map(\.task.step))
     counts.checks = max(counts.checks, Set(round.firstAnswers.holds.keys.map(\.check)).count)
     if round.repetition != nil { counts.repeats += 1 }
     if round.failure == nil, options.isThrowaway || !round.hasCrossedPoint { hasCompared = true }
@@ -81,9 +84,10 @@ struct TrialAccount {
     let acls = kinds.values.contains { $0.contains("getfacl") } ? ", ACLs" : ""
     let services = kinds.values.contains { $0.contains("units") } ? ["services"] : []
     let all = Set(kinds.values.joined())
-    let databases = [("postgres", "PostgreSQL"), ("redis", "Redis")].filter { server, _ in
-      all.contains { $0.hasPrefix(server) }
-    }.map(\.1)
+    let databases = [("postgres", "PostgreSQL without passwords"), ("redis", "Redis, database 0")]
+      .filter { server, _ in
+        all.contains { $0.hasPrefix(server) }
+      }.map(\.1)
     let parts = ["\(Printable.text(files)) (contents, modes, owners, links\(acls))"] + services
     return parts + ["ports"] + databases + checks
   }
@@ -120,13 +124,18 @@ struct TrialAccount {
       ),
       ("a stop after ", untried.map(\.path)),
       (
+        "the checks of ",
+        changing.filter { ran.contains($0.path) && !$0.checks.isEmpty && !asked.contains($0.path) }
+          .map(\.path)
+      ),
+      (
         "this machine's files, for ",
         changing.filter { !isThrowaway && $0.group == nil }.map(\.path)
       ),
       ("ACLs, without getfacl on ", hosts { !$0.contains("getfacl") }),
       ("services, without systemd on ", hosts { !$0.contains("units") }),
       (
-        "databases that are large or refuse the user postgres on ",
+        "databases that are large or can't be dumped on ",
         hosts { $0.contains("undumped") }
       ),
       ("files that need root on ", hosts { $0.contains("denied") }),

@@ -24,6 +24,7 @@ struct InventedOutputTests {
     "input least = 500 step look on db { output free: int from `x` check free > least }",
     "step look { output leader from `x` } hosts primary single in db from output leader step see on primary { check `y` }",
     "step look on db { output leads: bool from `x` } hosts primary single in db where leads step see on primary { check `y` }",
+    "step pick { run `x` output leader no rollback \"reads\" } hosts primary single in db from output leader step see on primary { check `y` }",
     #"step age { ask days: int "How many?" } step enough { check days >= 7 }"#,
     "step grow on db { run `x` output size: int from `y` check size > 10 no rollback \"harmless\" }",
   ])

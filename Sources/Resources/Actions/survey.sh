@@ -70,39 +70,63 @@ reprise_postgres() {
   (cd / && "$@" </dev/null)
 }
 
-reprise_dump() { printf '\001dump\002%s\002%s\002' "$1" "$2" && tr '\000\001\002' '?'; }
+# reprise_dump SERVER PART COMMAND…: if the command fails, the server is `undumped`.
+reprise_dump() {
+  reprise_of=$1 reprise_part=$2
+  shift 2
+  reprise_text=$("$@") || { printf '\001undumped\002%s\n' "$reprise_of"; return; }
+  printf '\001dump\002%s\002%s\002' "$reprise_of" "$reprise_part"
+  printf '%s\n' "$reprise_text" | tr '\001\002' '?'
+}
+
+# Prints nothing of a replica.
+reprise_dump_postgres() {
+  reprise_names=$(reprise_postgres psql -XAtc "select case when not datallowconn then 'closed'
+      when pg_database_size(oid) < 256 * 2 ^ 20 then 'small' end, datname
+    from pg_database where not datistemplate and not pg_is_in_recovery()" postgres) || { reprise_dump "$1" '' false; return; }
+  [ "$reprise_names" ] || return
+  reprise_dump "$1" settings reprise_postgres psql -XAtc "select name || ' = ' || setting from pg_settings
+    where source = 'configuration file' and setting is distinct from boot_val
+    union select 'slot ' || slot_name from pg_replication_slots" postgres
+  # A password gets a new salt each time it is set.
+  reprise_dump "$1" roles reprise_postgres pg_dumpall --globals-only --no-role-passwords
+  printf '%s\n' "$reprise_names" | while IFS='|' read -r reprise_kind reprise_name; do
+    case $reprise_kind in
+      small) reprise_dump "$1" "/$reprise_name" reprise_postgres PGDATABASE="$reprise_name" pg_dump --create --lock-wait-timeout=5s ;;
+      closed) reprise_dump "$1" "/$reprise_name" true ;;
+      *) reprise_dump "$1" "/$reprise_name" false ;;
+    esac
+  done
+}
+
+reprise_redis_settings() { redis-cli --raw config get '*' | awk 'NR % 2 { name = $0; next } { print name " = " $0 }'; }
+
+# Keys that expire are a cache's.
+reprise_redis_keys() {
+  redis-cli --raw eval "local read = { string = { 'get' }, hash = { 'hkeys' }, set = { 'smembers' },
+      list = { 'lrange', 0, -1 }, zset = { 'zrange', 0, -1, 'withscores' } }
+    local lines = {}
+    for _, key in ipairs(redis.call('keys', '*')) do
+      local kind = redis.call('type', key).ok
+      local value = read[kind] and redis.call(read[kind][1], key, unpack(read[kind], 2)) or kind
+      if kind == 'hash' then
+        for place, field in ipairs(value) do value[place] = field .. ': ' .. redis.call('hget', key, field) end
+      end
+      if kind == 'hash' or kind == 'set' then table.sort(value) end
+      if redis.call('ttl', key) < 0 then lines[#lines + 1] = key .. ' = ' .. cjson.encode(value) end
+    end
+    return lines" 0
+}
 
 # A `dump` of each part of each PostgreSQL primary and of Redis, whose files differ after any query.
 reprise_databases() {
   for reprise_socket in /run/postgresql/.s.PGSQL.*[0-9] /tmp/.s.PGSQL.*[0-9]; do
     [ -S "$reprise_socket" ] || continue
-    reprise_server=postgres
-    [ "${reprise_socket##*.}" = 5432 ] || reprise_server=postgres-${reprise_socket##*.}
-    reprise_names=$(reprise_postgres psql -XAtc 'select pg_database_size(oid) < 256 * 2 ^ 20, datname from pg_database
-      where not datistemplate and not pg_is_in_recovery()' postgres) || { printf '\001undumped\n'; continue; }
-    [ "$reprise_names" ] || continue
-    reprise_postgres psql -XAtc "select name || ' = ' || setting from pg_settings where source = 'configuration file'
-      and setting is distinct from boot_val union select 'slot ' || slot_name from pg_replication_slots" postgres |
-      reprise_dump "$reprise_server" settings
-    reprise_postgres pg_dumpall --globals-only --no-role-passwords | reprise_dump "$reprise_server" roles
-    printf '%s\n' "$reprise_names" | while IFS='|' read -r reprise_small reprise_name; do
-      [ "$reprise_small" = t ] || printf '\001undumped\n'
-      { [ "$reprise_small" != t ] || reprise_postgres PGDATABASE="$reprise_name" pg_dump --create --lock-wait-timeout=5s; } |
-        reprise_dump "$reprise_server" "/$reprise_name"
-    done
+    reprise_server=postgres-${reprise_socket##*.}
+    reprise_dump_postgres "${reprise_server%-5432}"
   done
-  if [ "$(timeout 5 redis-cli ping)" = PONG ]; then
-    redis-cli --raw config get '*' | awk 'NR % 2 { name = $0; next } { print name " = " $0 }' | reprise_dump redis settings
-    # Keys that expire are a cache's.
-    redis-cli --raw eval "local read = { string = { 'get' }, hash = { 'hgetall' }, set = { 'smembers' },
-        list = { 'lrange', 0, -1 }, zset = { 'zrange', 0, -1, 'withscores' } }
-      local lines = {}
-      for _, key in ipairs(redis.call('keys', '*')) do
-        local kind = redis.call('type', key).ok
-        local value = read[kind] and redis.call(read[kind][1], key, unpack(read[kind], 2)) or kind
-        if kind == 'hash' or kind == 'set' then table.sort(value) end
-        if redis.call('ttl', key) < 0 then lines[#lines + 1] = key .. ' = ' .. cjson.encode(value) end
-      end
-      return lines" 0 | reprise_dump redis keys
-  fi
+  case $(timeout 5 redis-cli ping) in
+    PONG) reprise_dump redis settings reprise_redis_settings && reprise_dump redis keys reprise_redis_keys ;;
+    ?*) reprise_dump redis '' false ;;
+  esac
 }

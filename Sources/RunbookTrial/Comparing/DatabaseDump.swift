@@ -34,6 +34,9 @@ struct DatabaseDump {
         let rows = lines.prefix { $0 != "\\." }
         lines = lines.dropFirst(rows.count + 1)
         if let object { objects[object, default: []] += rows.sorted() }
+      } else if line.hasPrefix("\\connect") {
+        // The session's settings follow.
+        object = nil
       } else if let object, Self.says(line) {
         objects[object, default: []].append(line)
       }
@@ -44,7 +47,8 @@ struct DatabaseDump {
   /// False for comments, and for what a dump says only to psql.
   private static func says(_ line: String) -> Bool {
     !line.isEmpty
-      && !["--", "SET ", "\\", "SELECT pg_catalog.set_config"].contains(where: line.hasPrefix)
+      && !["--", "SET default_", "\\", "SELECT pg_catalog.set_config"].contains(
+        where: line.hasPrefix)
   }
 
   private static func state(of lines: [String]) -> ItemState {

@@ -49,7 +49,8 @@ package struct Excuses: Sendable {
     let isLog = excusesLogs && name.hasPrefix("/var/log/")
     guard var grown = change.before else {
       let isOurs =
-        after.isDirectory && (name.hasSuffix("/.local") || name.hasSuffix("/.local/state"))
+        after.isDirectory
+        && ["/.local", "/.local/state", "/reprise"].contains(where: name.hasSuffix)
       return isOurs || isLog ? .noise : nil
     }
     // A log may appear and grow, but must not vanish or shrink.
@@ -63,7 +64,8 @@ package struct Excuses: Sendable {
   }
 
   private static let own: [String] = [
-    "*state/reprise", "*/reprise/kept-files", "*/reprise/???????-*", "*/reprise/test-*",
+    "*state/reprise", "*/reprise/kept-files", "*/reprise/.*", "*/reprise/*-????????",
+    "*/reprise/test-*",
     "*/.reprise-*",
     "*/reprise-state-*", "*/reprise-code.*", "*/reprise-test-??????", "/var/tmp/reprise-kept-*",
     "/var/tmp/reprise-lock*",

@@ -33,6 +33,7 @@ struct SurveyReply {
   init(_ bytes: [UInt8], skipsRandomPorts: Bool = true) {
     var listeners: [(table: String, text: String)] = []
     var ephemeral: [Int] = []
+    var undumped: [String] = []
     for record in bytes.split(separator: 1) {
       let fields = (record.last == 10 ? record.dropLast() : record)
         .split(separator: 2, omittingEmptySubsequences: false).map {
@@ -49,6 +50,7 @@ struct SurveyReply {
       case ("sums", 2): add(sums: fields[1])
       case ("dump", 4):
         dumps[fields[1], default: DatabaseDump()].add(fields[3], as: fields[2], of: fields[1])
+      case ("undumped", 2): undumped.append(fields[1])
       case ("acls", 2): add(acls: fields[1])
       case ("text", 3) where !fields[2].contains("\u{3}"):
         texts[fields[1]] = fields[2].pieces(between: "\n")
@@ -56,6 +58,7 @@ struct SurveyReply {
       default: break
       }
     }
+    for server in undumped { dumps[server] = nil }
     // Those ports are drawn at random, so they are never the same twice.
     let random =
       ephemeral.count == 2 && ephemeral[0] <= ephemeral[1] ? ephemeral[0]...ephemeral[1] : 0...0

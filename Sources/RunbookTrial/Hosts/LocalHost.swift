@@ -8,10 +8,10 @@ struct LocalHost: Sendable {
   private let shell: any HostShell
   /// Where this process sees the container's files.
   private let root: String
-  private let plan: Plan
-  private let binding: Binding
+  private var secrets: [SecretID: [UInt8]] = [:]
   private let reading: LocalFileReading = LocalFileReading()
 
+  /// Reads the secrets now, so call it before the runbooks are copied: none can then come from the user's files.
   init(_ container: String, _ shell: any HostShell, _ plan: Plan, _ binding: Binding)
     async throws(TrialError)
   {
@@ -19,7 +19,8 @@ struct LocalHost: Sendable {
     guard let number = Int(process), number > 1 else {
       throw .incomparable(.local, "its container has ended")
     }
-    (root, self.shell, self.plan, self.binding) = ("/proc/\(number)/root", shell, plan, binding)
+    (root, self.shell) = ("/proc/\(number)/root", shell)
+    for secret in plan.secrets { secrets[secret.id] = await value(of: secret, plan, binding) }
   }
 
   /// The container resolves the path's links. From here, an absolute one would lead to this machine's own files.
@@ -82,8 +83,12 @@ extension LocalHost: LocalFiles {
 }
 
 extension LocalHost: SecretReader {
+  func read(_ secret: SecretDeclaration) -> [UInt8] { secrets[secret.id] ?? [] }
+
   /// What the image provides for the secret, or else a made-up value.
-  func read(_ secret: SecretDeclaration) async -> [UInt8] {
+  private func value(of secret: SecretDeclaration, _ plan: Plan, _ binding: Binding) async
+    -> [UInt8]
+  {
     let code: String
     var key: String?
     switch secret.source {

@@ -39,12 +39,8 @@ struct RunbookCopy: Sendable {
       return Self.secretPaths(in: text).flatMap { [$0, Path.join(Path.directory(of: file), $0)] }
     }
     let paths = others + texts.flatMap(Self.secretPaths) + binding.hosts.compactMap(\.identityFile)
-    let secrets = Set(paths.map { Path.absolute(Path.join(source, $0)) }).filter {
-      $0.hasPrefix(source + "/")
-    }
-    files = all.filter { file in
-      !secrets.contains { (Path.join(source, file) + "/").hasPrefix($0 + "/") }
-    }
+    let secrets = Set(paths.map { Path.absolute(Path.join(source, $0)) }.filter(TextFile.isFile))
+    files = all.filter { !secrets.contains(Path.join(source, $0)) }
   }
 
   /// Every word of a `secret` declaration's file name or command, since any of them may be a path.

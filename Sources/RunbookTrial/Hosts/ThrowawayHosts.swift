@@ -78,6 +78,9 @@ actor ThrowawayHosts: TrialSite {
     plan.origin.file = Path.join(RunbookCopy.directory, Path.name(of: plan.origin.file))
     let localHost = try await LocalHost(
       podman.name + "-local", shells[shells.count - 1], plan, ground.binding)
+    if let archive = ground.runbooks {
+      try await RunbookCopy.unpack(archive, in: podman.name + "-local")
+    }
     let store: any RunStore
     do throws(CommandError) {
       store = try await StateLocation.openStore(
@@ -180,10 +183,7 @@ actor ThrowawayHosts: TrialSite {
       address: host?.address ?? ground.localAddress, hasSystemd: hasSystemd, script: script,
       arguments: [hostsFile, columns] + command)
     if hasSystemd { try await awaitBoot(shell, of: destination.target) }
-    if host == nil {
-      _ = try await shell.run("mkdir -p " + RunbookCopy.directory)
-      if let archive = ground.runbooks { try await RunbookCopy.unpack(archive, in: container) }
-    }
+    if host == nil { _ = try await shell.run("mkdir -p " + RunbookCopy.directory) }
     return Survey(
       destination.target, shell: shell, image: ground.original, places: options.directories,
       excuses: options.excuses)

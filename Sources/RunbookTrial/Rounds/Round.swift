@@ -197,7 +197,7 @@ actor Round {
     let attempts = progression.attempts.filter { $0.key.instance == last }
     var repetition = Repetition(step: last.path)
     for (task, key) in attempts {
-      repetition.statuses[task.target] = try await run.repeatAction(key)
+      repetition.statuses[task.target] = try await run.repeatAction(key, seconds: 600)
     }
     // A service that was restarted again may need a moment to be as it was.
     let changes = try await run.hosts.lookUntilQuiet(for: .milliseconds(400), excuses)
@@ -268,8 +268,9 @@ actor Round {
         }),
         !kept.isEmpty || !turned.isEmpty
       else { continue }
+      // It may wait for a change that is gone now.
       for (task, key) in progression.attempts where task.step == path {
-        _ = try await run.repeatAction(key)
+        _ = try await run.repeatAction(key, seconds: 20)
       }
       let restored = try await run.hosts.lookUntilQuiet(for: .seconds(1), excuses).filter {
         kept.contains($0.item) && $0.after == firsts[$0.item]?.before
@@ -287,7 +288,7 @@ actor Round {
   /// In a mixed round, only the last step's own checks can be blamed: those that its action and rollback left turned.
   private func judge(_ now: CheckAnswers) {
     let changed = now.changes(since: answers.first).filter {
-      excuses.reason(for: $0.key.name) == nil
+      excuses.reason(for: $0.key.name) == nil && !$0.key.readsLog
     }
     let own = answers.beforeLast.flatMap { answers.afterUndo?.changes(since: $0) } ?? [:]
     outcome.checks = changed.filter {
@@ -300,4 +301,10 @@ actor Round {
 extension CheckAnswers.Question {
   /// As `--ignore` takes it.
   var name: String { "check:" + task.step }
+
+  /// No rollback takes back a line of a log.
+  fileprivate var readsLog: Bool {
+    guard case .code(let code, _) = check.subject else { return false }
+    return code.text.contains("/var/log/") || code.text.contains("journalctl")
+  }
 }

@@ -72,14 +72,22 @@ struct RoundRun: Sendable {
 
   /// Runs an attempt's guards and action again, as `if interrupted rerun` does.
   ///
+  /// - Parameter seconds: its timeout, if it has none.
   /// - Returns: the action's exit status; nil if it did not run.
-  func repeatAction(_ key: AttemptKey) async throws(TrialError) -> Int? {
+  func repeatAction(_ key: AttemptKey, seconds: Int) async throws(TrialError) -> Int? {
     guard case (let destination, var exchange)? = transport[key] else { return nil }
     exchange.items.removeAll { item in
       if case .probe(let probe) = item {
         probe.stage == .check || probe.stage == .output
       } else {
         false
+      }
+    }
+    exchange.items = exchange.items.map { item in
+      if case .action(let script, nil) = item {
+        .action(script, timeout: seconds * 1000)
+      } else {
+        item
       }
     }
     do throws(TransportError) {

@@ -59,7 +59,18 @@ extension Plan {
       case .forEach(var loop):
         loop.onFailure = .continue
         return .forEach(loop)
-      case .parallel, .firstOf, .group: return statement
+      case .firstOf(let block):
+        guard var all = block.alternatives.first else { return statement }
+        (all.path, all.when, all.onFailure, all.handsEndOn) = (
+          all.path + "/alternatives", nil, .continue, nil
+        )
+        all.body = block.alternatives.map { alternative in
+          var scope = alternative
+          (scope.onFailure, scope.handsEndOn) = (.continue, nil)
+          return .scope(scope)
+        }
+        return .scope(all)
+      case .parallel, .group: return statement
       }
     }
     (plan.locks, plan.reports, plan.onFailure, plan.leavesFailedHostsOut) = ([], [], .continue, nil)
