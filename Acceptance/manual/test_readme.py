@@ -44,6 +44,8 @@ class Readme(unittest.TestCase):
         self.check_the_options()
         self.desk = Desk(self)
         self.write_a_first_runbook()
+        # It needs Podman, so Acceptance/containers runs it.
+        self.take("test notice --image")
         self.install()
         self.serve()
         self.follow("doctor")
