@@ -8,7 +8,7 @@ import RunbookSystem
 /// `reprise test [NAME…]`
 struct TestCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "test", abstract: "Rehearse runbooks on simulated, throwaway or test hosts.",
+    commandName: "test", abstract: "Rehearse runbooks on simulated or real hosts.",
     discussion: """
       reprise test                          all runbooks, simulated
       reprise test switchover migrate
