@@ -1,5 +1,7 @@
 """The shipped examples pass `reprise test --image`, with systemd, nginx, HAProxy and PostgreSQL."""
 
+import shutil
+
 import engines
 import pytest
 from engine_machine import run
@@ -13,7 +15,9 @@ pytestmark = pytest.mark.soak
 @pytest.fixture(scope="module")
 def bench():
     with engines.podman() as engine:
-        engine.load(run(ROOT / "lab/examples-image", timeout=1800).strip())
+        archive = run(ROOT / "lab/examples-image", timeout=1800).strip()
+        # The engine has a /var/cache of its own.
+        engine.load(shutil.copy(archive, engine.machine.state))
         yield Bench(engine, "examples")
 
 
