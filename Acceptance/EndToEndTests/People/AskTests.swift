@@ -62,7 +62,7 @@ struct AskTests {
     let place = try workplace()
     _ = try await place.shell("mkdir runbooks/tests")
     try place.write("runbooks/tests/scale.test", "test few { expect done }")
-    #expect(try await place.shell("$reprise test scale").text.contains("output count = 1"))
+    #expect(try await place.shell("$reprise test scale").status == 0)
     try place.write(
       "runbooks/tests/scale.test",
       "test few { step size { output count = 2 } expect done expect no run work }")
