@@ -3,12 +3,9 @@
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-# The generated reference, and the pages for contributors.
-OTHERS = ["commands", "architecture", "extending", "testing", "releasing"]
 
 
-def test_its_pages_for_users_have_at_most_42000_words():
-    pages = {ROOT / "README.md", *ROOT.glob("docs/**/*.md")}
-    pages -= {ROOT / f"docs/{name}.md" for name in OTHERS}
+def test_it_has_at_most_45000_words_without_the_generated_reference():
+    pages = {ROOT / "README.md", *ROOT.glob("docs/**/*.md")} - {ROOT / "docs/commands.md"}
     assert len(pages) > 1
-    assert sum(len(page.read_bytes().split()) for page in pages) <= 42_000
+    assert sum(len(page.read_bytes().split()) for page in pages) <= 45_000
