@@ -82,8 +82,17 @@ def test_an_action_that_claims_so_is_repeated(bench):
         step s on web { run `cat /etc/motd >/dev/shm/live` check `grep new /dev/shm/live` no rollback "a reload" }""",
         """first of { phase one { step try on web { check `false` } }
           phase two { step s on web { run `touch /dev/shm/on` check `test -e /dev/shm/on` rollback `true` } } }""",
+        """step look on web { output state from `test -e /dev/shm/on && echo on || echo off` }
+        step s on web where state == "off" { run `touch /dev/shm/on` check `test -e /dev/shm/on` rollback `true` }""",
+        """step set on web { write "/etc/motd" { content "new" } }
+        step tell { run `echo starting` no rollback "a message" }
+        step start on web { run `touch /dev/shm/on` rollback `true` }
+        step s on web { check `test -e /dev/shm/on` }""",
+        """first of { phase one { step try on web { run `false` rollback `true` } }
+          phase two { step next on web { run `true` rollback `true` } } }
+        step s on web { run `exit 3` rollback `true` }""",
     ],
-    ids=["batch", "item", "second check", "parallel", "point of no return", "reload", "first of"],
+    ids="batch item second-check parallel no-return reload first-of where message fallback".split(),
 )
 def test_no_block_hides_a_broken_rollback(bench, steps):
     bench.hosts(2)
@@ -97,7 +106,8 @@ def test_what_is_left_on_purpose_is_excused(bench):
     step tell on web { run `echo up >/var/log/app` check `grep -s up /var/log/app || exit 1` rollback `true` }
     step backup on web { run `cp /etc/motd /srv/backup` check `test -e /srv/backup` no rollback "a backup" }
     step warm on web { run `touch /dev/shm/on` check `test -e /dev/shm/on` no rollback "a cache" }"""
-    bench.test(steps, "--stops=0", status=0)
+    notes = " ".join(bench.test(steps, "--stops=0", status=0).split())
+    assert "; 2 checks" in notes and "the checks of tell;" in notes
 
 
 def test_a_question_without_an_answer_fails_at_once(bench):
@@ -121,6 +131,7 @@ def test_nothing_real_is_reachable(bench, engine):
     bench.write("runbooks/token", "real-file")
     bench.write("runbooks/.env", "real-hidden")
     bench.write("runbooks/vault/key", "real-file")
+    bench.write("runbooks/stages/live.token", "real-file")
     bench.write("runbooks/page", "public")
     bench.variables.update(TOKEN="real-variable", http_proxy="http://real-proxy")
     # The mock serves every address of the operator's machine, and logs each request.
@@ -134,8 +145,8 @@ def test_nothing_real_is_reachable(bench, engine):
           if {BUSYBOX} nc -w 1 $address 8099 </dev/null; then exit 1; fi
         done
         test -z "$(ip route | grep default)$(ip -6 address show dev eth0)"
-        test -z "$(env | grep real-)$(grep -rs 'real-[hf]' /runbooks/.e* /runbooks/token {bench.home})"
-        test "$(echo "$one $two $three $four $five" | grep -c real-)" = 0
+        test -z "$(env | grep real-)$(grep -rs 'real-[hf]' /runbooks/.e* /runbooks/[stv]* {bench.home})"
+        test "$(echo "$one $two $three $four $five $six" | grep -c real-)" = 0
       ```
     """
     bench.test(
@@ -144,6 +155,8 @@ def test_nothing_real_is_reachable(bench, engine):
         secret three from command `touch {bench.home}/asked; cat {bench.home}/private`
         secret four from prompt
         secret five from command `cat vault/k*`
+        input stage = "test"
+        secret six from command `cat "stages/$stage.token"`
         report "{bench.home}/report.md"
         step here {{ {closed} }}
         step there on web {{ {closed} }}

@@ -28,8 +28,9 @@ struct TrialAccount {
   ) {
     self.kinds = kinds
     ran.formUnion(round.ran)
-    asked.formUnion(round.firstAnswers.holds.keys.map(\.task.step))
-    counts.checks = max(counts.checks, Set(round.firstAnswers.holds.keys.map(\.check)).count)
+    let questions = Set(round.firstAnswers.holds.keys).subtracting(round.unasked)
+    asked.formUnion(questions.map(\.task.step))
+    counts.checks = max(counts.checks, Set(questions.map(\.check)).count)
     if round.repetition != nil { counts.repeats += 1 }
     if round.failure == nil, options.isThrowaway || !round.hasCrossedPoint { hasCompared = true }
     switch interruption {
@@ -51,7 +52,8 @@ struct TrialAccount {
   var advice: String {
     guard options.isThrowaway else { return "fix the step, or give the test hosts what it needs" }
     return
-      "fix the step, or put what it needs into the image; only the runbooks' directory is copied"
+      "fix the step, or put what it needs into the image: its /runbooks gets only the runbooks'"
+      + " directory, without the files that a `secret` names"
       + (hosts < allHosts ? "\nif it needs all \(allHosts) hosts:  --all-hosts" : "")
   }
 
@@ -135,7 +137,7 @@ struct TrialAccount {
       ("ACLs, without getfacl on ", hosts { !$0.contains("getfacl") }),
       ("services, without systemd on ", hosts { !$0.contains("units") }),
       (
-        "databases that are large or can't be dumped on ",
+        "databases that are large, were down, or can't be dumped on ",
         hosts { $0.contains("undumped") }
       ),
       ("files that need root on ", hosts { $0.contains("denied") }),

@@ -38,8 +38,17 @@ actor Survey {
   private var opened: Set<String> = []
   private var hasLooked: Bool = false
   private var roomForTexts: Int = 16 << 20
-  /// The kinds of records that the host has sent. They tell what could be compared.
-  private(set) var kinds: Set<String> = []
+  private var records: Set<String> = []
+  /// The database servers that were dumped in the first snapshot, and in the latest.
+  private var servers: (first: Set<String>, latest: Set<String>) = ([], [])
+  /// Those that could be dumped once, and refuse that now.
+  private var refusing: Set<String> = []
+
+  /// What could be compared: the kinds of records that the host has sent, and the servers that were dumped at both ends.
+  var kinds: Set<String> {
+    let compared = servers.first.intersection(servers.latest)
+    return records.union(compared).union(compared.count < dumps.count ? ["undumped"] : [])
+  }
 
   /// Larger files are compared by size and time.
   private static let mostHashed: Int = 256 << 20
@@ -63,7 +72,7 @@ actor Survey {
       throw .incomparable(
         host, "nothing is at \(places.joined(separator: ", ")), or find and stat are missing")
     }
-    kinds.formUnion(now.kinds.union(now.dumps.keys))
+    records.formUnion(now.kinds)
     try await learnImage(
       of: now.entries.filter { $0.value.state.isDirectory && !$0.value.isClosed }.keys)
 
@@ -80,15 +89,27 @@ actor Survey {
 
     var changes = paths.map { change($0, files[$0]?.state ?? originals[$0], states[$0]) }
     changes += self.changes(from: activity, to: now.activity)
-    // A server that does not answer keeps its last dump.
-    for (server, dump) in now.dumps {
-      changes += self.changes(from: dumps[server] ?? dump.items, to: dump.items)
-      dumps[server] = dump.items
-    }
+    changes += takeDumps(of: now)
     for path in paths { files[path] = touched[path].map { Known(entry: $0, state: states[path]) } }
     activity = now.activity
     defer { hasLooked = true }
     return hasLooked ? changes.filter { $0.before != $0.after } : []
+  }
+
+  /// A server that is not dumped keeps its last dump. That it has begun to refuse is a change in itself.
+  private func takeDumps(of now: SurveyReply) -> [HostChange] {
+    let refused = now.undumped.intersection(dumps.keys)
+    var changes = refused.symmetricDifference(refusing).map { server in
+      let (name, works) = ("service:\(server)/login", ItemState())
+      return refused.contains(server) ? change(name, works, nil) : change(name, nil, works)
+    }
+    for (server, dump) in now.dumps {
+      changes += self.changes(from: dumps[server] ?? dump.items, to: dump.items)
+      dumps[server] = dump.items
+    }
+    (refusing, servers.latest) = (refused, Set(now.dumps.keys))
+    if !hasLooked { servers.first = servers.latest }
+    return changes
   }
 
   private func changes(from old: [String: ItemState], to new: [String: ItemState]) -> [HostChange] {
@@ -126,7 +147,7 @@ actor Survey {
       Self.calls("reprise_sums", hashed.keys)
       + Self.calls("reprise_crontabs", hashed.keys.filter { $0.hasPrefix("/var/spool/cron/") })
       + Self.calls("reprise_texts", shown.map(\.key))
-      + (kinds.contains("getfacl") ? Self.calls("reprise_acls", wanted.keys) : "")
+      + (records.contains("getfacl") ? Self.calls("reprise_acls", wanted.keys) : "")
     let reply = code.isEmpty ? SurveyReply([]) : try await ask(shell, code)
     var states = entries.mapValues(\.state)
     for (path, entry) in entries {

@@ -21,6 +21,8 @@ struct SurveyReply {
   /// Services and ports, by their names as items.
   private(set) var activity: [String: ItemState] = [:]
   private(set) var dumps: [String: DatabaseDump] = [:]
+  /// The servers that run, but can't be dumped whole.
+  private(set) var undumped: Set<String> = []
   private(set) var sums: [String: String] = [:]
   private(set) var acls: [String: String] = [:]
   private(set) var texts: [String: [String]] = [:]
@@ -33,7 +35,6 @@ struct SurveyReply {
   init(_ bytes: [UInt8], skipsRandomPorts: Bool = true) {
     var listeners: [(table: String, text: String)] = []
     var ephemeral: [Int] = []
-    var undumped: [String] = []
     for record in bytes.split(separator: 1) {
       let fields = (record.last == 10 ? record.dropLast() : record)
         .split(separator: 2, omittingEmptySubsequences: false).map {
@@ -50,7 +51,7 @@ struct SurveyReply {
       case ("sums", 2): add(sums: fields[1])
       case ("dump", 4):
         dumps[fields[1], default: DatabaseDump()].add(fields[3], as: fields[2], of: fields[1])
-      case ("undumped", 2): undumped.append(fields[1])
+      case ("undumped", 2): undumped.insert(fields[1])
       case ("acls", 2): add(acls: fields[1])
       case ("text", 3) where !fields[2].contains("\u{3}"):
         texts[fields[1]] = fields[2].pieces(between: "\n")

@@ -39,21 +39,27 @@ struct RunbookCopy: Sendable {
       return Self.secretPaths(in: text).flatMap { [$0, Path.join(Path.directory(of: file), $0)] }
     }
     let paths = others + texts.flatMap(Self.secretPaths) + binding.hosts.compactMap(\.identityFile)
-    let secrets = Set(paths.map { Path.absolute(Path.join(source, $0)) }.filter(TextFile.isFile))
-    files = all.filter { !secrets.contains(Path.join(source, $0)) }
+    let patterns = Set(paths.map { Path.absolute(Path.join(source, $0)) })
+      .map { String($0.trimmingPrefix(Path.join(source, ""))) }
+    files = all.filter { file in
+      !patterns.contains { $0 == file || fnmatch($0, file, FNM_PATHNAME) == 0 }
+        || !TextFile.isFile(Path.join(source, file))
+    }
   }
 
-  /// Every word of a `secret` declaration's file name or command, since any of them may be a path.
+  /// Every word of a `secret` declaration's file name or command, since any of them may be a path. A variable in
+  /// it becomes a wildcard.
   private static func secretPaths(in text: String) -> [String] {
     let declaration =
       /secret\s+\w+\s+from\s+(?:(?:command\s+)?file\s+"([^"\n]+)"|command\s+`+([^`]+))/
     return text.matches(of: declaration).flatMap { match in
-      match.1.map { [String($0)] } ?? words(of: String(match.2 ?? ""))
-    }
+      let text = String(match.1 ?? match.2 ?? "").replacing(/\$(?:\{[^}]*\}|\w+)/, with: "*")
+      return match.1 == nil ? words(of: text.replacing(/["']/, with: "")) : [text]
+    }.filter { $0.contains { !"*/.".contains($0) } }
   }
 
   private static func words(of text: String) -> [String] {
-    text.split { !$0.isLetter && !$0.isNumber && !"./_+-".contains($0) }.map(String.init)
+    text.split { !$0.isLetter && !$0.isNumber && !"./_+-*".contains($0) }.map(String.init)
   }
 
   private static func entries(of directory: String) -> [String] {

@@ -15,6 +15,8 @@ actor Round {
     /// Those of them that an action which stays may have turned.
     var doubtfulChecks: [CheckAnswers.Question: Bool] = [:]
     var firstAnswers: CheckAnswers = CheckAnswers()
+    /// Those of them that could not be asked after the rollback.
+    var unasked: Set<CheckAnswers.Question> = []
     /// The steps whose actions have run, and the number of actions.
     var done: [Instance] = []
     var actions: Int = 0
@@ -41,19 +43,20 @@ actor Round {
     var checks: [CheckAnswers.Question]
   }
 
-  private let run: RoundRun
-  private let excuses: Excuses
-  private let index: PlanIndex
+  let run: RoundRun
+  let excuses: Excuses
+  let index: PlanIndex
   /// The step after which the run is rolled back; nil for the whole run.
   private let last: Instance?
-  private var progression: Progression
-  private var outcome: Outcome = Outcome()
+  private(set) var progression: Progression
+  var outcome: Outcome = Outcome()
   private var current: Timeline.Period = Timeline.Period(work: [], changes: [])
-  private var hasUndoable: Bool = false
+  private(set) var hasUndoable: Bool = false
   private var hasKept: Bool = false
   /// The answers before the first action that is undone; and, in a mixed round, around the last step.
-  private var answers: (first: CheckAnswers, beforeLast: CheckAnswers?, afterUndo: CheckAnswers?) =
-    (.init(), nil, nil)
+  private(set) var answers:
+    (first: CheckAnswers, beforeLast: CheckAnswers?, afterUndo: CheckAnswers?) =
+      (.init(), nil, nil)
   /// The end of what each action has printed.
   private var printed: [AttemptKey: [UInt8]] = [:]
   private var problem: TrialError?
@@ -152,7 +155,7 @@ actor Round {
     current.isExcused = true
   }
 
-  private func stays(_ work: Timeline.Work) -> Bool {
+  func stays(_ work: Timeline.Work) -> Bool {
     !work.isRollback && index.step(work.task.step)?.canBeUndone != true
   }
 
@@ -186,7 +189,7 @@ actor Round {
   }
 
   private func askMidway() async throws(TrialError) -> CheckAnswers {
-    let answers = await run.askChecks()
+    let answers = await run.askChecks(as: self.answers.first)
     outcome.timeline.periods.append(
       Timeline.Period(work: [], changes: try await run.hosts.look(), isExcused: true))
     return answers
@@ -206,105 +209,5 @@ actor Round {
     outcome.repetition = repetition
     let work = attempts.keys.map { Timeline.Work(task: $0, isRollback: false) }
     outcome.timeline.periods.append(Timeline.Period(work: Set(work), changes: changes))
-  }
-
-  // MARK: - What is left
-
-  /// Compares until nothing differs, or for some seconds: a rollback may end before its service has followed it.
-  private func judge(_ state: RunState, reported: Set<String>) async throws(TrialError) {
-    let start = ContinuousClock.now
-    let hasCrossedPoint = outcome.hasCrossedPoint
-    var isFirst = true
-    while true {
-      outcome.verdict = outcome.timeline.verdict(excuses) {
-        isSetAside($0, by: state.runID)
-      } stays: { task in
-        stays(.init(task: task, isRollback: false))
-          || hasCrossedPoint && state.tasks[task]?.undo == TaskState.RollbackProgress.none
-      }
-      if hasUndoable, isFirst || !outcome.checks.isEmpty {
-        judge(await run.askChecks())
-      }
-      let changes = outcome.verdict.leftovers.map(\.change).filter {
-        !reported.contains($0.item.name)
-      }
-      let checks = outcome.checks.filter { !reported.contains($0.key.name) }
-      let isDown =
-        changes.contains { $0.item.isActivity && $0.after == nil } || checks.values.contains(false)
-      if changes.isEmpty && checks.isEmpty
-        || ContinuousClock.now - start > .seconds(isDown ? 10 : 2)
-      {
-        return
-      }
-      try? await Task.sleep(for: .milliseconds(500))
-      // What the checks have written is no work of the runbook.
-      let known = Set(outcome.verdict.leftovers.map(\.change.item))
-      let late = try await run.hosts.look().filter { known.contains($0.item) }
-      outcome.timeline.periods.append(Timeline.Period(work: [], changes: late))
-      isFirst = false
-    }
-  }
-
-  /// What is named after the run, and the directory of a `stash`.
-  private func isSetAside(_ leftover: Timeline.Leftover, by run: String) -> Bool {
-    if case .stash? = leftover.step.flatMap(index.step)?.action {
-      return leftover.change.after?.isDirectory == true
-    }
-    return leftover.isByRollback && leftover.change.item.name.contains(run)
-  }
-
-  /// Repeats each `no rollback` action that has left no data. If that restores something, it had put an earlier change
-  /// into effect, which is still there.
-  private func findStale() async throws(TrialError) {
-    let firsts = Dictionary(outcome.timeline.periods.flatMap(\.changes).map { ($0.item, $0) }) {
-      first, _ in first
-    }
-    var turned = Array(outcome.doubtfulChecks.keys)
-    for path in outcome.done.map(\.path).withoutRepeats {
-      let kept = outcome.verdict.kept.filter { $0.value == path }.keys
-      guard let step = index.step(path), case (.run?, .refused) = (step.action, step.rollback),
-        kept.allSatisfy({
-          $0.isActivity || $0.name.hasSuffix(":settings") || $0.name.hasPrefix("/run/")
-        }),
-        !kept.isEmpty || !turned.isEmpty
-      else { continue }
-      // It may wait for a change that is gone now.
-      for (task, key) in progression.attempts where task.step == path {
-        _ = try await run.repeatAction(key, seconds: 20)
-      }
-      let restored = try await run.hosts.lookUntilQuiet(for: .seconds(1), excuses).filter {
-        kept.contains($0.item) && $0.after == firsts[$0.item]?.before
-      }
-      let now = await run.askChecks()
-      let checks = turned.filter { now.holds[$0] == answers.first.holds[$0] }
-      turned.removeAll(where: checks.contains)
-      if restored.isEmpty, checks.isEmpty { continue }
-      let changes = restored.map { HostChange(item: $0.item, before: $0.after, after: $0.before) }
-      outcome.stale.append(
-        Stale(step: path, changes: changes.sorted { $0.item < $1.item }, checks: checks))
-    }
-  }
-
-  /// In a mixed round, only the last step's own checks can be blamed: those that its action and rollback left turned.
-  private func judge(_ now: CheckAnswers) {
-    let changed = now.changes(since: answers.first).filter {
-      excuses.reason(for: $0.key.name) == nil && !$0.key.readsLog
-    }
-    let own = answers.beforeLast.flatMap { answers.afterUndo?.changes(since: $0) } ?? [:]
-    outcome.checks = changed.filter {
-      !outcome.isMixed || $0.key.task.instance == last && own[$0.key] == $0.value
-    }
-    outcome.doubtfulChecks = changed.filter { outcome.checks[$0.key] == nil }
-  }
-}
-
-extension CheckAnswers.Question {
-  /// As `--ignore` takes it.
-  var name: String { "check:" + task.step }
-
-  /// No rollback takes back a line of a log.
-  fileprivate var readsLog: Bool {
-    guard case .code(let code, _) = check.subject else { return false }
-    return code.text.contains("/var/log/") || code.text.contains("journalctl")
   }
 }

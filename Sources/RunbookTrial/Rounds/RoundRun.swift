@@ -47,8 +47,18 @@ struct RoundRun: Sendable {
     return result
   }
 
-  func askChecks(isPatient: Bool = false) async -> CheckAnswers {
+  /// - Parameter earlier: its questions are asked again, even if a condition would leave them out by now.
+  func askChecks(isPatient: Bool = false, as earlier: CheckAnswers = CheckAnswers()) async
+    -> CheckAnswers
+  {
     let plan = hosts.plan.askingChecks(isPatient: isPatient)
+    var answers = await ask(plan)
+    let missing = earlier.holds.keys.filter { answers.holds[$0] == nil }
+    if !missing.isEmpty { answers.take(missing, from: await ask(plan.withoutConditions)) }
+    return answers
+  }
+
+  private func ask(_ plan: Plan) async -> CheckAnswers {
     guard plan.steps.contains(where: { !$0.checks.isEmpty }) else { return CheckAnswers() }
     let person = Person.current
     let description = RunDescription(

@@ -25,7 +25,10 @@ struct RunFailure: Sendable {
     let tasks = state.tasks.values.sorted {
       ($0.endOrder ?? .max, $0.id.description) < ($1.endOrder ?? .max, $1.id.description)
     }
-    for task in tasks {
+    let tries = state.plan.stepsWithFallback
+    for task in tasks.filter({ !tries.contains($0.id.step) })
+      + tasks.filter({ tries.contains($0.id.step) })
+    {
       let place = task.id.host.map { " on " + $0 } ?? ""
       if case .ended(.failed(let failure)) = task.undo {
         describe(task, "its rollback fails" + place, failure, isRollback: true, state, printed)

@@ -77,6 +77,35 @@ extension Plan {
     return plan
   }
 
+  /// No `when` or `where` leaves a step out.
+  var withoutConditions: Plan {
+    mapStatements { statement in
+      switch statement {
+      case .step(var step):
+        (step.condition, step.when) = (nil, nil)
+        return .step(step)
+      case .scope(var scope):
+        scope.when = nil
+        return .scope(scope)
+      default: return statement
+      }
+    }
+  }
+
+  /// The steps whose failure only makes a `first of` try something else.
+  var stepsWithFallback: Set<StepPath> {
+    var paths: Set<StepPath> = []
+    _ = mapStatements { statement in
+      if case .firstOf(let block) = statement {
+        Plan.forEachStep(in: block.alternatives.dropLast().map(Statement.scope)) {
+          paths.insert($0.path)
+        }
+      }
+      return statement
+    }
+    return paths
+  }
+
   var steps: [Step] {
     var steps: [Step] = []
     forEachStep { steps.append($0) }
