@@ -40,6 +40,17 @@ struct StatedResultTests {
       """)
   }
 
+  @Test func aSuggestedRunbookGetsTheOptionsOfTheRun() async throws {
+    try await Workplace().expect(
+      #"step look { output finding from `printf 'Next:\n  reprise run mend\n'` result }"#,
+      """
+      echo 'runbook mend { step s { run `touch mended` no rollback "a test" } }' > runbooks/mend.runbook
+      ends 0 run work --state elsewhere
+      "$reprise" $(sed -n 's/^  reprise //p' said)
+      ends 0 show mend --state elsewhere
+      """)
+  }
+
   @Test func aVerdictHidesNoOtherOutput() async throws {
     try await Workplace().expect(
       Self.finding

@@ -29,7 +29,14 @@ package struct ClosingText {
   /// The runbook's own result, and an empty line after it.
   package var stated: [Line] {
     guard let result = situation.result else { return [] }
-    return result.lines(ReportWords(.en)).map { Line(StatedResult.isCommand($0, for: run) ? commands.completing($0) : $0) } + [Line()]
+    return result.lines(ReportWords(.en)).map { Line(completed($0)) } + [Line()]
+  }
+
+  /// A command that the runbook suggests gets the options that it can't know.
+  private func completed(_ line: String) -> String {
+    if StatedResult.isCommand(line, for: run) { return commands.completing(line) }
+    guard let match = line.wholeMatch(of: #/( *)reprise run ((?:[\w\-]+/)*[\w\-]+)/#) else { return line }
+    return match.1 + commands.begin(match.2, beside: state)
   }
 
   private var status: [Line] {

@@ -38,13 +38,31 @@ package struct Commands: Hashable, Sendable {
       }
       words += ["--input", input.name + "=" + value.inputText]
     }
+    return line(starting: words, like: state, on: hosts, command: command?.code)
+  }
+
+  /// The command for a run of a runbook from the same directory, on the same hosts and with the site's inputs.
+  func begin(_ runbook: Substring, beside state: RunState) -> String {
+    let own = state.identity.environment == nil ? file(of: state) : state.description?.listedName ?? file(of: state)
+    let name = own.split(separator: "/", omittingEmptySubsequences: false).dropLast() + runbook.split(separator: "/").suffix(1)
+    var words = [name.joined(separator: "/") + (own.hasSuffix(".runbook") ? ".runbook" : "")]
+    words += state.identity.environment.map { ["--environment", $0] } ?? []
+    for input in state.plan.inputs where input.origin.file != state.plan.origin.file && state.binding.isOwn(input) {
+      words += state.binding.inputs[input.name].map { ["--input", input.name + "=" + $0.inputText] } ?? []
+    }
+    return line(starting: words, like: state, on: nil, command: nil)
+  }
+
+  /// - Parameter command: the code of an `exec`.
+  private func line(starting words: [String], like state: RunState, on hosts: [String]?, command: String?) -> String {
+    var words = words
     if let inventory = state.description?.inventory, state.identity.environment == nil { words += ["--inventory", inventory] }
     let limit = hosts.map { $0.isEmpty ? [] : [$0.joined(separator: ",")] } ?? state.description?.limit ?? []
     if command == nil { words += limit.flatMap { ["--limit", $0] } }
     // If this process got no connection options, use those stored with the run.
     if runFlags.isEmpty { words += state.description?.connection ?? [] }
     return Self.line(["reprise", command == nil ? "run" : "exec"] + words) + stateFlags + runFlags
-      + (command.map { " -- " + Self.quoted($0.code) } ?? "")
+      + (command.map { " -- " + Self.quoted($0) } ?? "")
   }
 
   /// The runbook's name if that is enough to find it; otherwise its full path, which works from anywhere.
