@@ -61,6 +61,12 @@ struct ConsentTests {
     #expect(try await place.reprise("history", "ask").text.ranges(of: "confirmed").count == 1)
   }
 
+  @Test func aQuestionIsPrintedAlsoWithYes() async throws {
+    try await Workplace().expect(
+      #"step look { output cost from `echo a slot` } step go { confirm "It costs $cost." }"#,
+      "ends 0 run work --yes; grep -A 1 '^? go: It costs a slot.$' said | grep 'go: confirmed'")
+  }
+
   @Test func everyViewOfARunHasItsInputs() async throws {
     let place = try Workplace()
     try place.writeRunbook("deploy", Self.deploy)

@@ -10,6 +10,8 @@ import RunbookSystem
 struct LiveRenderer: Renderer {
   var view: LiveView
   let style: Style
+  /// Nil without `--yes`.
+  var unseen: UnseenQuestions?
   var output = Output.standard
   /// The width of each line of the frame that is on the screen.
   var drawn: [Int] = []
@@ -42,7 +44,9 @@ struct LiveRenderer: Renderer {
 
   private mutating func take(_ update: RunUpdate, at now: Timestamp) {
     switch update {
-    case .facts(let facts): view.take(facts)
+    case .facts(let facts):
+      view.take(facts)
+      for fact in facts { notices += unseen?.lines(for: fact, in: view.state) ?? [] }
     case .state(let state): view.state = state
     case .notMet(let host, _): view.liveProgress.notMet(host)
     case .connecting(let host): view.liveProgress.connecting(to: host, at: now)

@@ -11,6 +11,8 @@ struct PlainRenderer: Renderer {
   var isAttended = false
   /// Nobody is at the terminal, but the run waits for answers anyway (`--wait-for-answers`).
   var isPatient = false
+  /// Nil without `--yes`.
+  var unseen: UnseenQuestions?
   /// The question currently shown.
   var asked: ShownQuestion?
   /// Questions already written to the log.
@@ -26,7 +28,7 @@ struct PlainRenderer: Renderer {
       if case .unclear = update { asked = nil }
       guard case .engine(let update) = update else { continue }
       switch update {
-      case .facts(let facts): lines += log.take(facts)
+      case .facts(let facts): lines += take(facts)
       case .state(let state): log.state = state
       case .reconnecting(let host, let reason, _, let until):
         lines += log.failedToConnect(to: host, reason: reason, until: until, at: now)
@@ -56,6 +58,18 @@ struct PlainRenderer: Renderer {
       lines += log.asked(open.filter { told.insert($0).inserted }.map(\.task))
     }
     if !lines.isEmpty { Output.standard.write(lines.rendered(style)) }
+  }
+
+  /// A question that nobody has seen comes just before its answer.
+  private mutating func take(_ facts: [Fact]) -> [Line] {
+    var (lines, start) = ([Line](), facts.startIndex)
+    for (place, fact) in facts.enumerated() where unseen != nil {
+      guard case .confirmed = fact.event else { continue }
+      lines += log.take(Array(facts[start..<place]))
+      lines += unseen?.lines(for: fact, in: log.state) ?? []
+      start = place
+    }
+    return lines + log.take(Array(facts[start...]))
   }
 
   mutating func tick(at now: Timestamp) {}

@@ -192,17 +192,18 @@ import Synchronization
   private func renderer(_ manner: Manner) -> any Renderer {
     if manner.isQuiet { return SilentRenderer() }
     if manner.isJSON { return JSONRenderer(run: session.run, sequence: session.eventCount) }
+    let unseen = manner.confirmsAll ? UnseenQuestions() : nil
     if manner.isLive {
       return LiveRenderer(
         view: LiveView(
           state: session.before, commands: manner.commands,
           liveProgress: LiveProgress(expected: expected)),
-        style: manner.style)
+        style: manner.style, unseen: unseen)
     }
     return PlainRenderer(
       log: PlainLog(state: session.before, clock: .local, commands: manner.commands),
       style: manner.style, isAttended: manner.isAttended,
-      isPatient: manner.driving.waitForAnswers && !manner.isAttended)
+      isPatient: manner.driving.waitForAnswers && !manner.isAttended, unseen: unseen)
   }
 
   /// Answers to a `confirm`, typed below the frame.
