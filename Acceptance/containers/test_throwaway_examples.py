@@ -81,5 +81,7 @@ def test_a_database_counts_as_compared_only_if_it_was_dumped_at_both_ends(bench)
     bench.hosts(1)
     steps = """step look on web {
       run `pg_ctlcluster 15 main start` rollback `pg_ctlcluster 15 main stop` }"""
-    notes = " ".join(bench.test(steps, "--stops=0", "--ignore=/var/lib/postgresql", status=0).split())
+    notes = " ".join(
+        bench.test(steps, "--stops=0", "--ignore=/var/lib/postgresql", status=0).split()
+    )
     assert "PostgreSQL" not in notes and "were down, or can't be dumped on web-1" in notes
