@@ -69,7 +69,7 @@ def repair(reprise, name):
     found = Expected(values["causes"], values["repairs"], " ".join(verdict["writable"]), failover)
     assert found == OUTAGES[name], f"{found}\n{values['overview']}"
     assert verdict["healthy"] == (found.causes == "healthy")
-    is_cured = found.causes == "healthy" or found.repairs and "host-unreachable" not in found.causes
+    is_cured = verdict["clusterHealthy"] or found.repairs and "host-unreachable" not in found.causes
     assert done.returncode == (0 if is_cured else 1)
     finished = [task["step"] for task in report["tasks"] if task["state"] == "done"]
     assert any(step.startswith("fix/") for step in finished) == bool(values["repairs"])

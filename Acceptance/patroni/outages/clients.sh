@@ -18,7 +18,7 @@ fix-clients-blocked() { on pg1 systemctl stop forgotten; drop_app; }
 clients-refused() {
   create_app 'CONNECTION LIMIT 1'
   hold pg1 4 sh -c "while sleep 1; do $bin/psql '$app'; done"
-  logs pg1 'too many connections for role'
+  eventually on pg1 sh -c "[ \$(journalctl -qu $unit --since @$began | grep -c 'too many connections for role') -ge 10 ]"
 }
 fix-clients-refused() { drop_app; }
 

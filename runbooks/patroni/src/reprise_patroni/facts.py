@@ -141,7 +141,7 @@ class Facts(Knowledge):
     dcs_members: Fact[Lines] = DCS(())
     dcs_position: Fact[int] = DCS(0)
     dcs_timeline: Fact[int] = DCS(0)
-    # The last hour's, as events.
+    # The latest ones, as events.
     promotions: Fact[Lines] = DCS(())
 
     received: Fact[int] = SQL(0)
@@ -205,6 +205,11 @@ class Facts(Knowledge):
     failure: Fact[str] = Fact("")
     standby_names: Fact[str] = Fact("")
     oldest_transaction: Fact[str] = Fact("")
+    # Like `blockers`, but no fault.
+    short_waits: Fact[Lines] = Fact(())
+    priority: Fact[int] = Fact(1)
+    # Of a member that does not serve: from which position its commits are listed, and then theirs.
+    commits: Fact[Lines] = Fact(())
     startup_waits: Fact[str] = Fact("")
     # Patroni's latest decision, and recovery's latest complaint about WAL.
     decision: Fact[str] = Fact("")
@@ -236,4 +241,6 @@ def is_valid(name: str, value: object) -> bool:
         return type(value) is type(default)
     if name == "forks":
         return all(re.fullmatch(r"\d+ \d{1,20}", str(fork)) for fork in value)
+    if name == "commits":
+        return all(re.fullmatch(r"\d{1,20}", str(position)) for position in value)
     return isinstance(default, tuple)

@@ -6,9 +6,9 @@ from pathlib import Path
 
 from recordings import recorded
 
-from reprise_patroni.diagnosis.causes import FAULTS, diagnose
+from reprise_patroni.diagnosis.causes import FAULTS, diagnose, verdict_on
 from reprise_patroni.diagnosis.outlook import failover_of
-from reprise_patroni.diagnosis.repairs import choose_repairs
+from reprise_patroni.diagnosis.repairs import repairs_or_reason
 from reprise_patroni.examine.log_formats import Clock
 from reprise_patroni.examine.logs import dated_lines, latest_errors, lines_since
 
@@ -24,7 +24,7 @@ OUTAGES = {
 def judge(recording, **changes):
     cluster = recorded(recording, **changes)
     findings = diagnose(cluster)
-    repairs = choose_repairs(cluster, findings)
+    repairs = repairs_or_reason(cluster, verdict_on(cluster))[0]
     return " ".join(f.cause for f in findings), " ".join(map("@".join, repairs))
 
 

@@ -8,10 +8,10 @@ from dataclasses import dataclass
 
 from recordings import completed
 
-from reprise_patroni.diagnosis.causes import diagnose
+from reprise_patroni.diagnosis.causes import diagnose, verdict_on
 from reprise_patroni.diagnosis.cluster import read_cluster
 from reprise_patroni.diagnosis.overview import ENGLISH, WIDTH, overview
-from reprise_patroni.diagnosis.repairs import choose_repairs
+from reprise_patroni.diagnosis.repairs import repairs_or_reason
 
 SEEDS = range(4000)
 RECORD = 64
@@ -182,7 +182,7 @@ class Properties(unittest.TestCase):
         for seed in SEEDS:
             world = World(seed)
             cluster = world.cluster()
-            repairs = choose_repairs(cluster, diagnose(cluster))
+            repairs = repairs_or_reason(cluster, verdict_on(cluster))[0]
             leaders = [
                 world.leader or host for kind, host in repairs if world.leader or kind == "lead"
             ]

@@ -120,7 +120,7 @@ def test_a_second_primary_is_named_although_its_patroni_and_dcs_are_silent():
 
 
 def test_patronis_own_errors_are_not_those_of_clients():
-    full = "1\t9\t9\tcut-off\tall replication slots are in use"
+    full = "1\t12\t12\tcut-off\tall replication slots are in use"
     own = "1\t9\t9\tpatroni-error\tFailed to create physical replication slot 'pg3'"
     assert "Clients WAIT" in screen(recorded("healthy", pg1={"events": [full]}))
     assert "Clients WAIT" not in screen(recorded("healthy", pg1={"events": [full, own]}))

@@ -3,6 +3,7 @@
 import pytest
 from recordings import FACTS, cluster_of, facts_in, recorded
 
+from reprise_patroni.diagnosis.condition import condition
 from reprise_patroni.diagnosis.setbacks import amiss, complaint, setbacks
 
 ALL = "pg1 pg2 pg3"
@@ -26,7 +27,6 @@ def without(*hosts):
         ("unmanaged-primary", "SEVERAL"),
         ("dcs-unreachable", "DCS can't be read"),
         ("dcs-full", "etcd is full"),
-        ("clients-blocked", "Clients WAIT"),
         ("paused", "PAUSED"),
         ("disk-full", "its disk is full"),
         ("replica-stopped", "PostgreSQL is down"),
@@ -35,6 +35,12 @@ def without(*hosts):
 )
 def test_a_new_trouble_fails_the_run(recording, words):
     assert words in judged(recorded(recording))
+
+
+def test_other_peoples_sessions_are_a_warning():
+    blocked = recorded("clients-blocked")
+    assert judged(blocked) == ""
+    assert "Warning: on pg1, process" in " ".join(condition(blocked, "ab12"))
 
 
 def test_an_old_trouble_does_not():

@@ -6,12 +6,12 @@ import pytest
 from recordings import FACTS, cluster_of, facts_in
 
 from keybuzz.verdict import render
-from reprise_patroni.diagnosis.causes import FAULTS, diagnose
+from reprise_patroni.diagnosis.causes import FAULTS, verdict_on
 from reprise_patroni.diagnosis.condition import condition
 from reprise_patroni.diagnosis.outlook import failover_of, writers
 from reprise_patroni.diagnosis.overview import ENGLISH, about_failover, about_writes, rows_of
 from reprise_patroni.diagnosis.ranking import Ranking
-from reprise_patroni.diagnosis.repairs import choose_repairs
+from reprise_patroni.diagnosis.repairs import repairs_or_reason
 from reprise_patroni.diagnosis.report import outputs_of
 from reprise_patroni.diagnosis.states import STATES
 
@@ -30,7 +30,7 @@ def claims(c):
     }
     found |= {("writable", m.name) for m in writers(c)}
     found |= {("has all history", m.name) for m in Ranking(c).complete if c.is_leaderless}
-    found |= set(choose_repairs(c, diagnose(c)))
+    found |= set(repairs_or_reason(c, verdict_on(c))[0])
     if "nowhere" in (text := about_writes(c, ENGLISH).lower()) and "among" not in text:
         found.add("no writes")
     if (failover := failover_of(c)).is_known:

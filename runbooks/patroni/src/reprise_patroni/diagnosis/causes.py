@@ -22,7 +22,7 @@ from reprise_patroni.diagnosis.states import STATES, UNKNOWN, state_of
 from reprise_patroni.diagnosis.unexplained import add_unquoted_errors, with_one_unknown
 from reprise_patroni.facts import Facts
 
-FAULTS = Rules(
+OF_CLUSTER = Rules(
     dcs.RULES,
     installation.RULES,
     start.RULES,
@@ -30,8 +30,8 @@ FAULTS = Rules(
     replication.RULES,
     service.RULES,
     changes.RULES,
-    clients.RULES,
 )
+FAULTS = Rules(OF_CLUSTER, clients.RULES)
 # States that only say that a member does not work. Another finding about that member says why.
 SYMPTOMS = {
     "degraded",
@@ -47,7 +47,13 @@ SYMPTOMS = {
 
 def diagnose(c: Cluster) -> list[Finding]:
     """Never empty. `healthy` comes alone, and `unknown` at most once."""
-    faults = list(FAULTS.findings(c))
+    own, theirs = verdict_on(c), list(clients.RULES.findings(c))
+    return [one for one in own if one.cause != "healthy" or not theirs] + theirs
+
+
+def verdict_on(c: Cluster) -> list[Finding]:
+    """The findings about the cluster itself, whatever its clients report."""
+    faults = list(OF_CLUSTER.findings(c))
     repeated = {fault.cause for fault in faults} - {"unknown"}
     states = [state for state in STATES.findings(c) if state.cause not in repeated]
     named = [f for f in states + faults if f.cause not in ("unknown", "healthy")]

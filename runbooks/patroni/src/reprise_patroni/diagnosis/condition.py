@@ -78,6 +78,9 @@ def way_to_a_leader(c: Cluster) -> list[str]:
 
 def condition(c: Cluster, run: str, primary: str = "") -> list[str]:
     sentences = [about_writes(c, ENGLISH), *about_settings(c, run), about_failover(c, ENGLISH)]
+    sentences += [
+        f"Warning: on {m.name}, {one}." for m in c.members for one in m.get(Facts.blockers) or ()
+    ]
     lines = [line for sentence in sentences for line in wrapped(sentence)]
     return [*lines, "", *table(c, ENGLISH), *way_without(primary, c, run), *way_to_a_leader(c)]
 

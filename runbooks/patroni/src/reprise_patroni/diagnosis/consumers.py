@@ -5,8 +5,10 @@ from __future__ import annotations
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
 from reprise_patroni.events import Event
 
-# How many in the last minute are a fault. A busy server always has a few timeouts.
-THRESHOLDS = {"refused": 3, "cut-off": 3, "failed": 3, "timed-out": 10}
+# The errors that keep a client from working. Any other is of the kind `error`, and only shown.
+KINDS = ("refused", "cut-off", "failed", "timed-out")
+# So many of one in the last minute are an outage. Fewer may be a monitor with an old password.
+OUTAGE = 10
 # The seconds after which they have ended.
 QUIET = 30
 
@@ -24,7 +26,7 @@ def is_about_member(event: Event, c: Cluster) -> bool:
 
 
 def current_errors(m: MemberFacts, c: Cluster, *kinds: str) -> str:
-    events = [e for e in m.happened(*kinds) if e.age <= QUIET and e.lately >= THRESHOLDS[e.kind]]
+    events = [e for e in m.happened(*kinds) if e.age <= QUIET and e.lately >= OUTAGE]
     is_creating_slots = any("Failed to create" in e.detail for e in m.happened("patroni-error"))
     is_judged = m.sql and not m.connections_full and not c.where(lambda one: one.gaps)
     return "; ".join(
@@ -37,4 +39,4 @@ def current_errors(m: MemberFacts, c: Cluster, *kinds: str) -> str:
 
 
 def troubled(c: Cluster) -> list[MemberFacts]:
-    return c.where(lambda m: m.blockers or current_errors(m, c, *THRESHOLDS))
+    return c.where(lambda m: m.blockers or current_errors(m, c, *KINDS))

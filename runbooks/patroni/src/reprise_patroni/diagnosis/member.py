@@ -128,6 +128,15 @@ class MemberFacts(Facts):
         """About how many bytes of this member's WAL the other lacks. None: unknown."""
         return self.get(lambda m: m._wal_beyond(other))
 
+    def commits_in(self, count: int) -> str:
+        """What the last bytes of its WAL hold. Empty if that is unknown."""
+        start = self.position + 1 - count
+        listed, *positions = map(int, self.get(Facts.commits) or (start + 1,))
+        found = sum(position >= start for position in positions)
+        if listed > start and not found:
+            return ""
+        return "at least " * (listed > start) + f"{found} commit" + "s" * (found != 1)
+
     def _wal_beyond(self, other: MemberFacts) -> int | None:
         if not (self.position and other.position) or self.identifier != other.identifier:
             return None

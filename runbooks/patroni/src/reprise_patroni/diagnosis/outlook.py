@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import re
+from math import inf
 from typing import NamedTuple
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
 from reprise_patroni.facts import Facts
 from reprise_patroni.knowledge import first_that_holds
 from reprise_patroni.postgres.space import is_full
+
+IN_FLIGHT_BYTES = 64 << 10
 
 
 def has_full_disk(m: MemberFacts) -> bool:
@@ -108,6 +111,13 @@ def missing_wal(m: MemberFacts, c: Cluster) -> int | None:
     return max(0, latest - reached(m)) if latest and reached(m) else None
 
 
+def standing(m: MemberFacts, c: Cluster) -> tuple[float, int, int, bool]:
+    """Patroni prefers the most WAL, then the higher priority. Replicas that keep up would tie."""
+    lag = m.get(lambda m: missing_wal(m, c) if c.leaders and m.replication == "streaming" else None)
+    position = inf if lag is not None and lag <= IN_FLIGHT_BYTES else reached(m)
+    return -position, -(m.get(Facts.priority) or 1), -reached(m), has_full_disk(m)
+
+
 def failover_of(c: Cluster) -> Failover:
     blockers = {
         "paused": c.is_paused,
@@ -115,9 +125,7 @@ def failover_of(c: Cluster) -> Failover:
         "dcs-full": c.where(lambda m: "NOSPACE" in m.dcs_alarms),
     }
     blocker = next((key for key, applies in blockers.items() if applies), "")
-    others = sorted(
-        c.where(lambda m: m not in c.leaders), key=lambda m: (-reached(m), has_full_disk(m))
-    )
+    others = sorted(c.where(lambda m: m not in c.leaders), key=lambda m: standing(m, c))
     obstacles = {
         m.name: key for m in c.members if m in others and (key := promotion_obstacle(m, c))
     }

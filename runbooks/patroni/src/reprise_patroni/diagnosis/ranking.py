@@ -42,7 +42,11 @@ class Ranking:
         if m in self.complete:
             return f"it has all the history, up to timeline {m.timeline}"
         losses = self.losses(m)
-        lost = [f"about {size(n, ENGLISH)} of {one.name}'s WAL" for one, n in losses.items() if n]
+        lost = [
+            f"{one.commits_in(n) or 'about ' + size(n, ENGLISH)} of {one.name}'s WAL"
+            for one, n in losses.items()
+            if n
+        ]
         if unknown := [one for one, count in losses.items() if count is None]:
             lost.append(f"whatever is only on {listed(unknown)}")
         text = " and ".join(lost) or "writes that the last leader has published in the DCS"

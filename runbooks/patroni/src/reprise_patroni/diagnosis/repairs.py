@@ -21,12 +21,7 @@ FOR_CAUSE = {"patroni-stopped": "start", "data-permissions": "chmod", "wal-remov
 # These often follow from a member's absence, and are no reason to keep it away.
 CONSEQUENCES = {
     "archiving-fails",
-    "clients-blocked",
-    "clients-refused",
-    "readers-cut-off",
     "repeated-demotions",
-    "slot-lost",
-    "statements-fail",
     "dcs-degraded",
     "no-failover-candidate",
     "no-leader",
@@ -39,12 +34,8 @@ CONSEQUENCES = {
 Repairs = list[tuple[str, str]]
 
 
-def choose_repairs(c: Cluster, findings: list[Finding]) -> Repairs:
-    return repairs_or_reason(c, findings)[0]
-
-
 def repairs_or_reason(c: Cluster, findings: list[Finding]) -> tuple[Repairs, str]:
-    """Pairs of a repair and a host; or none, and why."""
+    """For the cluster's verdict: pairs of a repair and a host; or none, and why."""
     if findings[0].cause == "healthy":
         return [], ""
     try:

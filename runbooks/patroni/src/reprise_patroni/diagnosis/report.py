@@ -8,11 +8,17 @@ from __future__ import annotations
 import json
 import sys
 
-from reprise_patroni.diagnosis.causes import diagnose
+from reprise_patroni.diagnosis.causes import diagnose, verdict_on
 from reprise_patroni.diagnosis.cluster import Cluster, cluster_of_run
 from reprise_patroni.diagnosis.outlook import failover_of, writers
 from reprise_patroni.diagnosis.overview import ENGLISH, overview, rows_of, wrapped
-from reprise_patroni.diagnosis.recent import last_hour, recent_events, remarks
+from reprise_patroni.diagnosis.recent import (
+    about_clients,
+    are_clients_troubled,
+    last_hour,
+    recent_events,
+    remarks,
+)
 from reprise_patroni.diagnosis.repairs import DESCRIPTIONS, repairs_or_reason
 from reprise_patroni.diagnosis.room import shortage
 from reprise_patroni.diagnosis.rules import Finding
@@ -33,6 +39,7 @@ WARNINGS = (
     "diverged",
     "shutting-down",
 )
+UNEXAMINED = "Not examined: proxies, poolers, backups, and the speed of queries."
 
 
 def rank(finding: Finding) -> int:
@@ -85,29 +92,33 @@ def as_json(
 
 
 def outputs_of(cluster: Cluster) -> dict[str, str]:
-    findings = diagnose(cluster)
-    repairs, refusal = repairs_or_reason(cluster, findings)
+    findings, own = diagnose(cluster), verdict_on(cluster)
+    repairs, refusal = repairs_or_reason(cluster, own)
     # The output `repairs` keeps such a clone: with delete_data it may fit.
     for m in cluster.where(lambda m: ("reinit", m.name) in repairs):
         refusal = shortage(m, cluster) or refusal
     proposal = "; ".join(DESCRIPTIONS[repair].format(host) for repair, host in repairs)
     ranked = sorted(findings, key=rank)
-    lines = [line for finding in ranked for line in describe(finding)]
+    lines = [line for finding in ranked if finding.cause != "healthy" for line in describe(finding)]
     offer = f"changes nothing: {refusal}" if refusal else f"can {proposal}"
     last = wrapped(f"patroni/repair {offer}.") if repairs or refusal else []
     said = " ".join(text for finding in findings for text in finding.evidence.values())
-    is_healthy = findings[0].cause == "healthy"
+    clients, is_healthy = about_clients(cluster, said), own[0].cause == "healthy"
+    but = ", but some clients fail or wait" * bool(lines or are_clients_troubled(cluster))
     parts = [
         overview(cluster, ENGLISH),
-        ["The cluster is healthy."] if is_healthy else lines,
-        last_hour(cluster, said) + remarks(cluster, said),
+        [f"The cluster is healthy{but}."] * is_healthy + lines,
+        clients + last_hour(cluster, said) + remarks(cluster, said) + [UNEXAMINED],
         last,
     ]
+    document = as_json(cluster, ranked, [] if refusal else repairs, refusal)
     return {
         "causes": " ".join(dict.fromkeys(finding.cause for finding in findings)),
-        "findings": "\n".join(lines + last),
+        "faults": " ".join(dict.fromkeys(finding.cause for finding in own)),
+        "findings": "\n".join((lines or describe(own[0])) + last),
         "overview": "\n\n".join("\n".join(part) for part in parts if part),
-        "json": json.dumps(as_json(cluster, ranked, [] if refusal else repairs, refusal), indent=1),
+        "command": "  reprise run patroni/repair" * bool(repairs and not refusal),
+        "json": json.dumps({**document, "clusterHealthy": is_healthy}, indent=1),
         "proposal": proposal,
         "repairs": " ".join(f"{repair}@{host}" for repair, host in repairs),
     }

@@ -11,20 +11,13 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, cluster_of_run
-from reprise_patroni.diagnosis.consumers import troubled
 from reprise_patroni.diagnosis.outlook import (
     failover_of,
     has_full_disk,
     promotion_obstacle,
     writers,
 )
-from reprise_patroni.diagnosis.overview import (
-    ENGLISH,
-    about_failover,
-    about_writes,
-    listed,
-    rows_of,
-)
+from reprise_patroni.diagnosis.overview import ENGLISH, about_failover, about_writes, rows_of
 from reprise_patroni.facts import Facts
 
 # A primary is judged by its writes. A delayed replica streams only once its delay has passed.
@@ -68,8 +61,6 @@ def troubles(c: Cluster, due: list[MemberFacts], before: list[str]) -> Iterator[
         yield Trouble("split", "", about_writes(c, ENGLISH))
     if lacks_writer(c, before):
         yield Trouble("commits", "commits", about_writes(c, ENGLISH))
-    if hosts := troubled(c):
-        yield Trouble("clients", "clients", ENGLISH["clients"].format(listed(hosts)))
     if not c.dcs_readers:
         yield Trouble("DCS", "DCS", "The DCS can't be read.")
     if c.is_paused:

@@ -28,6 +28,8 @@ def add_configuration(facts: Facts, settings: Json) -> None:
     facts.bootstrap_nested = any("bootstrap" in section(value) for value in settings.values())
     tags = releases.obeyed_tags(settings.get("tags"), releases.installed())
     facts.nofailover = forbids_failover(tags)
+    if re.fullmatch(r"\d{1,9}", priority := str(tags.get("failover_priority"))):
+        facts.priority = int(priority)
     facts.nostream = is_true(tags.get("nostream"))
     wal_directory = f"{postgresql.get('data_dir')}/pg_wal"
     facts.waldir_in_data = wal_directory in str(postgresql.get("basebackup"))

@@ -12,11 +12,20 @@ chains(waiter, blocker) AS (
   SELECT pid, unnest(blockers) FROM waiters WHERE locktype <> 'virtualxid'
   UNION SELECT waiter, next FROM chains JOIN waiters ON pid = blocker, unnest(blockers[1:3]) next),
 queues AS (
-  SELECT blocker, count(*) AS length, max(waited) AS longest, string_agg(DISTINCT usename, ', ') AS users
+  SELECT blocker, count(*) AS length, max(waited) AS longest, string_agg(DISTINCT usename, ', ') AS users,
+    -- Applications elect a leader by waiting for an advisory lock.
+    max(waited) > '10s' AND (count(*) >= 5 OR bool_or(locktype <> 'advisory')) AS is_fault
   FROM chains JOIN waiters ON pid = waiter WHERE blocker NOT IN (SELECT pid FROM waiters) GROUP BY blocker
-  -- Applications elect a leader by waiting for an advisory lock.
-  HAVING max(waited) > '10s' AND (count(*) >= 5 OR bool_or(locktype <> 'advisory'))
-  ORDER BY length DESC LIMIT 3),
+  HAVING max(waited) > '1s' ORDER BY is_fault DESC, length DESC LIMIT 3),
+waits AS (
+  SELECT is_fault, format('%s blocks %s session%s of %s, for up to %s s',
+    CASE WHEN blocker = 0 THEN format('a prepared transaction (the oldest is %L)',
+      (SELECT gid FROM pg_prepared_xacts ORDER BY prepared LIMIT 1))
+    ELSE format('process %s (%s)', blocker, concat_ws(', ', nullif(backend_type, 'client backend'),
+      usename || ' on ' || datname, nullif(application_name, ''), 'from ' || host(client_addr),
+      state || ' for ' || extract(epoch FROM now() - state_change)::int || ' s')) END,
+    length, CASE WHEN length > 1 THEN 's' END, left(users, 100), extract(epoch FROM longest)::int) AS wait
+  FROM queues LEFT JOIN pg_stat_activity ON pid = blocker),
 clients AS (SELECT * FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()),
 databases AS (
   SELECT datname, EXISTS (SELECT FROM pg_db_role_setting, unnest(setconfig) setting
@@ -24,14 +33,8 @@ databases AS (
       AND setting ~* '^default_transaction_read_only=(on|t|y|1)') AS is_read_only
   FROM pg_database one WHERE datallowconn AND NOT datistemplate AND NOT pg_is_in_recovery())
 SELECT json_strip_nulls(json_build_object(
-  'blockers', (SELECT json_agg(format('%s blocks %s session%s of %s, for up to %s s',
-      CASE WHEN blocker = 0 THEN format('a prepared transaction (the oldest is %L)',
-        (SELECT gid FROM pg_prepared_xacts ORDER BY prepared LIMIT 1))
-      ELSE format('process %s (%s)', blocker, concat_ws(', ', nullif(backend_type, 'client backend'),
-        usename || ' on ' || datname, nullif(application_name, ''), 'from ' || host(client_addr),
-        state || ' for ' || extract(epoch FROM now() - state_change)::int || ' s')) END,
-      length, CASE WHEN length > 1 THEN 's' END, left(users, 100), extract(epoch FROM longest)::int))
-    FROM queues LEFT JOIN pg_stat_activity ON pid = blocker),
+  'blockers', (SELECT json_agg(wait) FROM waits WHERE is_fault),
+  'short_waits', (SELECT json_agg(wait) FROM waits WHERE NOT is_fault),
   'limits_reached', (SELECT json_agg(format('%s uses all of its %s connections', name, most)) FROM (
     SELECT 'role ' || rolname, rolconnlimit FROM pg_roles WHERE NOT rolsuper AND rolconnlimit > 0
       AND rolconnlimit <= (SELECT count(*) FROM clients WHERE usename = rolname)

@@ -150,7 +150,18 @@ def logged_in_files(
         yield dated_lines(Path(directory, "patroni.log"), start, clock, since)
     if collects and (files := postgres_logs(data, settings, environment)):
         clock = Clock(named_zone(server_setting("log_timezone", settings, environment)))
-        yield [line for file in files for line in dated_lines(file, start, clock, since)]
+        lines = [line for file in files for line in dated_lines(file, start, clock, since)]
+        yield own_lines(lines, data) if files[0].resolve().is_relative_to(data.resolve()) else lines
+
+
+def own_lines(lines: list[Dated], data: Path) -> list[Dated]:
+    """A clone or a rewind copies another member's logs, and writes a label that the next start renames."""
+    with contextlib.suppress(OSError, ValueError):
+        label = max((file.stat() for file in data.glob("backup_label*")), key=lambda s: s.st_ctime)
+        starts = [at for at, text in lines if at and "starting PostgreSQL" in text]
+        first = min([label.st_ctime, *(at for at in starts if at >= int(label.st_mtime))])
+        return [(at, text) for at, text in lines if at is None or at >= int(first)]
+    return lines
 
 
 def may_quote_clients(line: str) -> bool:

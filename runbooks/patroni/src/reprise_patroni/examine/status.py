@@ -13,7 +13,7 @@ from reprise_patroni.access.dcs import ask_dcs, dynamic_configuration, leader_na
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.rest import RestApi
 from reprise_patroni.documents import Json, is_true, lookup, section
-from reprise_patroni.events import HOUR, Event
+from reprise_patroni.events import Event
 from reprise_patroni.facts import DCS, Facts
 
 
@@ -98,11 +98,11 @@ def malformation(dynamic: Json) -> str:
 def promotions(history: list[Any]) -> tuple[str, ...]:
     """A line has the timeline that ended, its position and a reason; then perhaps a time and a leader."""
     events = []
-    for line in history[-50:]:
+    for line in history[-20:]:
         with contextlib.suppress(ValueError, TypeError, LookupError):
             age = max(0, int(time.time() - datetime.fromisoformat(line[3]).timestamp()))
             events.append(Event(age, 1, 0, "promoted", str(line[4])))
-    return tuple(str(event) for event in events if event.age < HOUR)
+    return tuple(map(str, events))
 
 
 def address(url: str | None) -> str:

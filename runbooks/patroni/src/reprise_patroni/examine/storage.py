@@ -21,6 +21,9 @@ from reprise_patroni.postgres.swap import NEW_DATA
 from reprise_patroni.postgres.wal import lsn
 
 SCAN_SECONDS = 15
+COMMIT_SEGMENTS = 8
+MOST_COMMITS = 200
+LSN = re.compile(rb"lsn: (\w+/\w+)")
 SIGNALS = ("standby.signal", "recovery.signal")
 
 
@@ -97,23 +100,41 @@ def add_sizes(facts: Facts, data: Path) -> None:
         facts.sizes = tuple(f"{k}\t{places.size(path)}" for k, path in cloned_places(data).items())
 
 
-def last_record(
+def records(
     data: Path, timeline: int, start: int, size: int, environment: dict[str, str]
-) -> int:
-    """Where the last WAL record starts, or 0. After a crash pg_control does not know."""
+) -> tuple[int, list[int]]:
+    """Where the last WAL record starts, or 0; and the last commits. After a crash pg_control does not know."""
     command = ["timeout", str(SCAN_SECONDS), "pg_waldump", f"--path={data}/pg_wal"]
     command += [f"--timeline={timeline}", f"--start={start >> 32:X}/{start & 0xFFFFFFFF:X}"]
     # Without these it takes the segment size from any file, even from one that is still blank.
     first = f"{timeline:08X}{start >> 32:08X}{(start & 0xFFFFFFFF) // size:08X}"
-    names = [file.name for file in data.glob(f"pg_wal/{timeline:08X}" + "[0-9A-F]" * 16)]
-    command += [first, max([first, *names])]
+    command += [first, max([first, *segments(data, timeline)])]
+    last, commits = b"", deque[bytes](maxlen=MOST_COMMITS)
     with subprocess.Popen(
         command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
     ) as dump:
-        last = b"".join(deque(dump.stdout or [], 1))
-    found = re.search(rb"lsn: (\w+/\w+)", last)
+        for last in dump.stdout or []:
+            if last.startswith(b"rmgr: Transaction") and b"desc: COMMIT" in last:
+                commits.append(last)
+    found = [lsn(at[1].decode()) if (at := LSN.search(line)) else 0 for line in [*commits, last]]
     # pg_waldump reports the end of the WAL as an error.
-    return lsn(found[1].decode()) if found and dump.returncode in (0, 1) else 0
+    return (found[-1], found[:-1]) if dump.returncode in (0, 1) else (0, [])
+
+
+def segments(data: Path, timeline: int) -> list[str]:
+    return [file.name for file in data.glob(f"pg_wal/{timeline:08X}" + "[0-9A-F]" * 16)]
+
+
+def add_commits(facts: Facts, data: Path, fork: int, size: int, env: dict[str, str]) -> None:
+    """Of its own timeline, in the last few segments. They tell what it would lose to another leader."""
+    oldest = min(segments(data, facts.timeline))
+    begin = int(oldest[8:16], 16) << 32 | int(oldest[16:], 16) * size
+    start = max(fork, begin, (facts.position // size - COMMIT_SEGMENTS) * size)
+    end, commits = records(data, facts.timeline, start, size, env)
+    if end >= facts.position:
+        facts.commits = tuple(
+            map(str, [commits[0] if len(commits) == MOST_COMMITS else start, *commits])
+        )
 
 
 def add_wal(facts: Facts, data: Path, environment: dict[str, str], scan: bool) -> None:
@@ -133,7 +154,9 @@ def add_wal(facts: Facts, data: Path, environment: dict[str, str], scan: bool) -
         if scan:
             start = max([lsn(control["Latest checkpoint location"]), *(at for _, at in forks)])
             size = int(control["Bytes per WAL segment"])
-            facts.position = last_record(data, timeline, start, size, environment)
+            facts.position = records(data, timeline, start, size, environment)[0]
+            if facts.position:
+                add_commits(facts, data, max([0, *(at for _, at in forks)]), size, environment)
         facts.answered(CONTROL)
     except (OSError, ValueError, KeyError, subprocess.SubprocessError) as error:
         # With another status the program itself has failed, as for lack of a library.

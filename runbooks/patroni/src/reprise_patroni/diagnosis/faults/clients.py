@@ -1,10 +1,12 @@
-"""What applications and other readers experience, however content Patroni is."""
+"""What applications and other readers experience, however content Patroni is.
+
+These causes fail a diagnosis, but are no part of the cluster's verdict.
+"""
 
 from __future__ import annotations
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
 from reprise_patroni.diagnosis.consumers import current_errors
-from reprise_patroni.diagnosis.recent import ago
 from reprise_patroni.diagnosis.rules import Rules
 
 RULES = Rules()
@@ -43,12 +45,3 @@ def slot_lost(m: MemberFacts, c: Cluster) -> object:
     own = [one.slot_name for one in c.members if m.lost_slots]
     names = ", ".join(name for name in m.lost_slots if name not in own)
     return m.leads and names and f"the WAL of slot {names} has been removed"
-
-
-@rule(
-    "Do not clone from this member: the others may have the only intact copy. Copy its data, check "
-    "its storage, and try the same query on another member.",
-    explains=False,
-)
-def data_corrupt(m: MemberFacts, c: Cluster) -> object:
-    return "; ".join(f"{event.detail} ({ago(event.age)})" for event in m.happened("damaged"))

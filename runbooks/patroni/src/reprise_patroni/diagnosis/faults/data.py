@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
 from reprise_patroni.diagnosis.outlook import write_obstacle
+from reprise_patroni.diagnosis.recent import ago
 from reprise_patroni.diagnosis.rules import Rules
 from reprise_patroni.facts import Facts
 
@@ -56,7 +57,10 @@ def data_damaged(m: MemberFacts, c: Cluster) -> object:
 )
 def diverged(m: MemberFacts, c: Cluster) -> object:
     extra = not m.is_primary and c.stray_wal(m)
-    return extra and f"about {extra:,} bytes of WAL on timeline {m.timeline} are not on the leader"
+    held = f" ({commits})" if extra and (commits := m.commits_in(extra)) else ""
+    return extra and (
+        f"about {extra:,} bytes of WAL{held} on timeline {m.timeline} are not on the leader"
+    )
 
 
 @rule(
@@ -113,3 +117,12 @@ def too_far_behind(m: MemberFacts, c: Cluster) -> object:
         else "too much"
     )
     return refuses and f"it lacks {amount} of the last leader's WAL, and won't be promoted"
+
+
+@rule(
+    "Do not clone from this member: the others may have the only intact copy. Copy its data, check "
+    "its storage, and try the same query on another member.",
+    explains=False,
+)
+def data_corrupt(m: MemberFacts, c: Cluster) -> object:
+    return "; ".join(f"{event.detail} ({ago(event.age)})" for event in m.happened("damaged"))
