@@ -9,6 +9,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 LAB = ROOT / "lab/patroni/lab"
+BUSY = {"LAB_VARIANTS": "busy"}
 
 
 def run(*command, status=0, **options):
@@ -116,7 +117,7 @@ class Cluster:
             assert len(leaders) == 1, statuses
             self.rest(leaders[0], "/leader")
             senders = statuses[leaders[0]].get("replication", [])
-            standbys = [one for one in senders if one["application_name"] != "pg_recvlogical"]
+            standbys = [one for one in senders if not one["application_name"].startswith("pg_")]
             streaming = [sender for sender in standbys if sender["state"] == "streaming"]
             assert len(streaming) == len(self.hosts) - 1, statuses
             return leaders[0]

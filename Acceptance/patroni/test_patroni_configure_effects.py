@@ -1,7 +1,6 @@
 """Everyday mishaps during patroni/configure, judged by what the cluster does afterwards."""
 
 import json
-import re
 import subprocess
 
 import pytest
@@ -134,29 +133,15 @@ def test_tls_stays_on_for_a_role_that_needs_it(cluster):
         assert cluster.on("pg3", *client, "-cSELECT 1") == "1"
 
 
-def test_only_a_consumer_that_answers_is_required(cluster):
-    senders = "SELECT count(*) FROM pg_stat_replication WHERE application_name ~ 'live|silent' AND "
+def test_a_consumer_that_has_left_fails_no_rollback(cluster):
+    senders = "SELECT state FROM pg_stat_replication WHERE application_name = 'feed'"
+    login = "host=pg1 user=replicator password=lab-replication-password application_name=feed"
     with cluster.running({}):
-        cluster.configure(postgresql={"parameters": {"wal_sender_timeout": "1h"}})
-        for unit, name in {"live": "live", "silent": "silent", "namesake": "live"}.items():
-            login = f"host=pg1 user=replicator password=lab-replication-password application_name={name}"
-            cluster.on("pg3", "mkdir", f"/tmp/{unit}")
-            receive = ("pg_receivewal", "-D", f"/tmp/{unit}", "-d", login)
-            cluster.on("pg3", "systemd-run", "--unit", unit, *receive)
-        eventually(lambda: cluster.sql("pg1", senders + "write_lsn IS NOT NULL") == "3")
-        cluster.on("pg3", "systemctl", "kill", "--signal=STOP", "silent", "namesake")
-        eventually(
-            lambda: cluster.sql("pg1", senders + "reply_time < now() - '15s'::interval") == "2"
-        )
+        cluster.on("pg3", "mkdir", "/tmp/feed")
+        cluster.on("pg3", "systemd-run", "--unit=feed", "pg_receivewal", "-D/tmp/feed", "-d", login)
+        eventually(lambda: cluster.sql("pg1", senders) == "streaming")
         cluster.start("configure", set="work_mem=8MB")
-        journal = json.dumps(cluster.events("configure"))
-        assert "the consumer live" in journal and "the consumer silent" not in journal
-
-        cluster.on("pg3", "systemctl", "stop", "live")
-        done = cluster.reprise("rollback", "configure", "--yes", status=1)
-        text = said(done.stdout + done.stderr)
-        assert "consumer live worked before this run, and it is no longer connected" in text
-        skip = re.search(r"--skip-rollback \S+", text)[0].split()
-        done = cluster.reprise("resume", "configure", "--yes", *skip, status=None)
-        assert "partly rolled back" in said(done.stdout + done.stderr)
-        assert {cluster.sql(host, "SHOW work_mem") for host in ("pg1", "pg2", "pg3")} == {"4MB"}
+        assert "the consumer feed" in json.dumps(cluster.events("configure"))
+        cluster.on("pg3", "systemctl", "stop", "feed")
+        cluster.reprise("rollback", "configure", "--yes")
+        assert {cluster.sql(host, "SHOW work_mem") for host in cluster.hosts} == {"4MB"}

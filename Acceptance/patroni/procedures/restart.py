@@ -1,9 +1,10 @@
-from lab_cluster import eventually
+from lab_cluster import BUSY, eventually
 from procedure import Base
 
 
 class Procedure(Base):
     runbook = "restart"
+    lab = BUSY
 
     def set_pending(self, max_connections):
         self.cluster.configure(postgresql={"parameters": {"max_connections": max_connections}})

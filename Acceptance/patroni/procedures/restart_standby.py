@@ -6,6 +6,8 @@ from procedures import restart
 
 
 class Procedure(restart.Procedure):
+    # A standby cluster can have no logical slot.
+    lab = {}
     by_hand = None
     switchovers = 0
     stride = 12

@@ -38,7 +38,7 @@ class Program(NamedTuple):
 
 
 ROLLING = (
-    (CLUSTER, "settled not_promoted may_change"),
+    (CLUSTER, "settled settles not_promoted may_change"),
     ("postgresql.bin_dir, and Patroni's PATH", "server_program"),
 )
 PAUSING = (
@@ -95,7 +95,10 @@ PROGRAMS = {
     "service": Program(
         "service.command",
         "Service",
-        ((SERVICE, "working working_elsewhere kept intact serves lost"),),
+        (
+            (SERVICE, "working working_elsewhere kept intact serves lost absent"),
+            ("pg_replication_slots, pg_stat_archiver, and each PgBouncer's dns_max_ttl", "foresee"),
+        ),
     ),
     "switch": Program(
         "rollout.switch",

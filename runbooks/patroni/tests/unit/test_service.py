@@ -21,7 +21,7 @@ class Case(test_topology.Case):
         super().setUp()
         self.disk = self.patch(safeguards, "fullest_disk", return_value=(50, 1 << 30))
         self.dcs = self.patch(safeguards, "ask_dcs", return_value=(True, ""))
-        self.silent = self.patch(consumers, "silent_senders", return_value=[])
+        self.slots = self.patch(consumers, "slots", return_value={})
         self.console = self.patch(Pooler, "command", return_value=[])
 
     def patch(self, *target, **behavior):
@@ -152,54 +152,27 @@ class Probes(Case):
             noted, f"commits; archiving; {SAFEGUARDS}; replication to the consumer feed"
         )
 
-    def test_consumers_that_share_a_name_are_counted(self):
+    def test_a_reader_may_leave_but_its_slot_must_stay(self):
         service = self.on("pg1", Service, "\n\n")
         service._probes = lambda *_: []
-        service.member.column = lambda query: ["pg2", "feed", "feed"]
-        senders = self.status["pg1"]["replication"]
-        senders += [{"application_name": "feed", "state": "streaming"}] * 2
+        service.member.column = lambda query: ["pg2", "feed"]
+        self.slots.return_value = {"orders": False}
         worked = "h1\t" + service._working()
         service.kept(worked)
-        senders.pop()
-        with self.refused("consumer feed .* only 1 of 2"):
+        self.assertIn("feed read the WAL before", service.absent(worked))
+        self.status["pg1"]["replication"].append({"application_name": "feed"})
+        self.assertEqual(service.absent(worked), "")
+        self.slots.return_value = {}
+        with self.refused("lacks the logical slot orders"):
             service.kept(worked)
-        # Each replica lists the consumers of a leader outside the run.
-        service.kept(
-            "h1\tPostgreSQL on pg1\n"
-            + "".join(f"h{n}\treplication to the consumer feed\n" for n in (2, 3))
-        )
-
-    def test_a_silent_sender_does_not_stand_in_for_a_lost_consumer(self):
-        self.silent.return_value = [4711]
-        for name in ("pg1", "pg2"):
-            service = self.on(name, Service, "\n\n")
-            service._probes = lambda *_: []
-            service.member.column = lambda query: ["feed"]
-            senders = self.status[name]["replication"] = [{"application_name": "feed"}] * 2
-            worked = "h1\tPostgreSQL on pg1\n" * (name != "pg1") + "h\t" + service._working()
-            service.kept(worked)
-            senders.pop()
-            with self.refused("consumer feed .* no longer connected"):
-                service.kept(worked)
-            senders.pop()
-
-    def test_a_sender_that_any_replica_has_counted_is_not_silent(self):
-        leader = mock.Mock(column=lambda query: ["feed"])
-        first = "h2\tcommits; silent sender 7 on pg1\nh3\t"
-        for second, silent in {
-            "commits; replication to the consumer feed": [],
-            "commits; silent sender 7 on pg1": ["feed"],
-            "not: commits": ["feed"],
-        }.items():
-            self.assertEqual(consumers.uncounted(leader, "pg1", first + second), silent)
+        service.waived = {"orders"}
+        service.kept(worked)
 
     def test_a_removed_member_is_no_lost_consumer(self):
         service = self.on("pg1", Service, "\n\n")
-        service._probes = lambda *_: []
         worked = "h1\tPostgreSQL on pg1; replication to the consumer pg_4\n-\tremoved: "
-        service.kept(worked + "pg+4")
-        with self.refused("consumer pg_4"):
-            service.kept(worked + "pg5")
+        self.assertEqual(service.absent(worked + "pg+4"), "")
+        self.assertIn("pg_4", service.absent(worked + "pg5"))
 
     def with_a_broken_pooler(self):
         """It worked while its host was not in the DCS."""
@@ -236,3 +209,52 @@ class Probes(Case):
         routing._beside = ["192.0.2.2:6432"]
         with mock.patch.object(Rollout, "_read", lambda _: self.topology()):
             self.assertEqual(list(routing._read().unrouted), ["pg3"])
+
+
+class Losses(Case):
+    WORKED = "h1\tPostgreSQL on pg1; commits; the logical slot orders\nh2\tPostgreSQL on pg2"
+
+    def foresee(self, name, may_stop="", poolers="", unarchived="0"):
+        service = self.on(name, Service, f"\n{may_stop}\n{poolers}")
+        service.member.execute = lambda query: unarchived
+        service.foresee(self.WORKED, "30")
+
+    def test_a_slot_is_kept_only_if_the_replica_has_a_copy_that_advances(self):
+        self.slots.return_value = {"orders": False}
+        with self.refused(r"orders would be lost.*\(may_stop=orders\)"):
+            self.foresee("pg2")
+        self.foresee("pg2", may_stop="orders")
+        self.slots.return_value = {"orders": True}
+        self.foresee("pg2")
+        self.config["slots"], self.slots.return_value = {"orders": {"type": "logical"}}, {}
+        with self.refused("not yet copied"):
+            self.foresee("pg2")
+        self.slots.return_value = {"orders": False}
+        self.foresee("pg2")
+
+    def test_a_replica_that_never_leads_needs_no_slot(self):
+        self.status["pg2"]["tags"] = {"nofailover": True}
+        self.foresee("pg2")
+
+    def test_unarchived_wal(self):
+        with self.refused(r"3 files wait.*\(may_stop=archiving\)"):
+            self.foresee("pg1", unarchived="3")
+        self.foresee("pg1", may_stop="archiving", unarchived="3")
+
+    def test_only_a_name_that_follows_the_leader_must_expire_within_the_pause(self):
+        self.entries["pg1"].update(host="192.0.2.1", port=5432)
+
+        def through(name, address, ttl):
+            answers = {
+                "SHOW CONFIG": [{"key": "dns_max_ttl", "value": ttl}],
+                "SHOW DATABASES": [{"name": "shop", "host": name, "port": "5432"}],
+                "SHOW DNS_HOSTS": [{"hostname": name, "addrs": f"{address}:0"}],
+            }
+            self.console.side_effect = lambda member, text: answers[text]
+            self.foresee("pg1", poolers="192.0.2.9")
+
+        with self.refused(r"primary.invalid for 60 s.*may_stop=192.0.2.9:6432"):
+            through("primary.invalid", "192.0.2.1", "60")
+        through("primary.invalid", "192.0.2.1", "15")
+        through("balancer.invalid", "192.0.2.8", "60")
+        through("pg1", "192.0.2.1", "60")

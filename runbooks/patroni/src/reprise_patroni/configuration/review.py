@@ -138,7 +138,11 @@ class Reviewing(Restarting):
         change, findings = Change.load(planned), findings_in(found)
         differs = change.edits or any(old != new for old, new in change.parameters.values())
         words = ["write"] * bool(differs or gathered(findings, "stale"))
-        return " ".join(words + ["restart"] * bool(gathered(findings, "restart"))) or "nothing"
+        if gathered(findings, "restart"):
+            cluster = self._read()
+            stays = gathered(findings, "lowered") or all(map(cluster.never_leads, cluster.replicas))
+            words += ["restart"] + ["switch"] * (not stays)
+        return " ".join(words) or "nothing"
 
     def difference(self, planned: str, found: str) -> str:
         change, findings = Change.load(planned), findings_in(found)

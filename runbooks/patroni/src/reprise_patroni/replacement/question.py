@@ -7,11 +7,11 @@ import textwrap
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.replacement.plan import Plan
-from reprise_patroni.service.consumers import silent_senders, streaming
+from reprise_patroni.service.consumers import connected
 
 WIDTH = 72
 MOST_NAMES = 10
-CUT_OFF = "the run fails at its end unless {} replicate again, or may_stop names them"
+CUT_OFF = "the consumers {} are disconnected"
 OBJECTS = {
     "slots": "SELECT slot_name FROM pg_replication_slots WHERE NOT temporary",
     "logical": "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical'",
@@ -27,8 +27,7 @@ def objects(member: Member, plan: Plan) -> dict[str, list[str]]:
     found = {kind: sorted(member.column(query)) for kind, query in OBJECTS.items()}
     own = {re.sub(r"[-.]", "_", name.lower()) for name in plan.members}
     found["slots"] = [name for name in found["slots"] if name not in own]
-    receivers = streaming(member, silent_senders(member))
-    found["consumers"] = sorted(set(receivers).difference(plan.members))
+    found["consumers"] = connected(member, set(plan.members))
     return found
 
 

@@ -19,13 +19,14 @@ from reprise_patroni.access.member import Member
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.topology import Leaderless, Topology
+from reprise_patroni.system import insist
 
+SETTLING_SECONDS = 5
 UNREADABLE = (OSError, ValueError, http.client.HTTPException, subprocess.SubprocessError)
 INTERRUPTED = """
     SELECT 'Transactions older than a minute will be aborted: ' || count(*) || '.'
     FROM pg_stat_activity WHERE backend_type = 'client backend'
       AND xact_start < now() - interval '1 minute' HAVING count(*) > 0"""
-LOGICAL_SLOTS = "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical'"
 
 
 def dotted(version: int) -> str:
@@ -68,6 +69,10 @@ class Rollout:
             if able and not any(member.is_synchronous for member in able):
                 raise Refusal("there is no synchronous standby yet")
 
+    def settles(self) -> None:
+        """`settled`, without the cost of a new process for each look."""
+        insist(self.settled, SETTLING_SECONDS)
+
     def cautions(self, successor: str) -> str:
         """What a switchover costs besides the pause."""
         cluster, notes = self._read(), []
@@ -76,9 +81,6 @@ class Rollout:
         if cluster.leader.name == self._name():
             with contextlib.suppress(*UNREADABLE):
                 notes.append(self._output("psql", "-XAtwc", INTERRUPTED))
-                slots = set(self._output("psql", "-XAtwc", LOGICAL_SLOTS).split())
-                if lost := sorted(slots - section(cluster.config.get("slots")).keys()):
-                    notes.append(f"Patroni does not move the logical slots {', '.join(lost)}.")
         return " ".join(filter(None, notes))
 
     def not_promoted(self, strategy: str) -> None:

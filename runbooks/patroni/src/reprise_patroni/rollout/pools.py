@@ -209,9 +209,8 @@ class Pausing(Routing):
 
     def _checkpoint(self) -> None:
         """Shortens the one that the clients wait for. The leader may refuse a remote login."""
-        name = self._read().leader.name
-        entry = next(one for one in self._get("/cluster")["members"] if one["name"] == name)
-        is_here = name == self._name()
+        entry = self._read().leader.entry
+        is_here = entry["name"] == self._name()
         login = self.member.environment() if is_here else self.member.superuser_login(entry)
         attempt("psql", "-XAtqwc", "CHECKPOINT", env=login)
 

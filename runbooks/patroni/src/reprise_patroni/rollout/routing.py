@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import time
 from collections.abc import Callable
-from functools import cached_property
+from functools import cached_property, partial
 from typing import NamedTuple
 
 from reprise_patroni.access.console import Console
@@ -18,6 +18,9 @@ from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.rollout.base import UNREADABLE, Rollout
 from reprise_patroni.rollout.settling import Settling
 from reprise_patroni.rollout.topology import Topology
+from reprise_patroni.system import insist
+
+RETRY_SECONDS = 0.3
 
 
 class Unrouted(Refusal):
@@ -84,7 +87,8 @@ class Routing(Rollout):
         )
         for route in sorted(pooler.routes(rows), key=str):
             try:
-                if self._leads(route):
+                # One failed login must not make a route foreign: nobody would wait for it.
+                if insist(partial(self._leads, route), RETRY_SECONDS):
                     leading.add(route)
                 reasons.append(f"{route}: a replica")
             except Refusal as error:

@@ -22,14 +22,14 @@ ROUTE_SECONDS = 20
 
 
 def retry(attempt: Callable[[], T], seconds: float) -> T:
-    deadline = time.monotonic() + seconds
+    began = time.monotonic()
     while True:
         try:
             return attempt()
         except (Refusal, *UNREADABLE) as error:
-            if isinstance(error, Hopeless) or time.monotonic() > deadline:
+            if isinstance(error, Hopeless) or time.monotonic() > began + seconds:
                 raise
-        time.sleep(1)
+        time.sleep(min(0.2 + (time.monotonic() - began) / 10, 1))
 
 
 class Switching(Pausing):

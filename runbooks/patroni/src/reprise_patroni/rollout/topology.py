@@ -37,7 +37,7 @@ class Node:
 
     def __init__(self, entry: Json, status: Json) -> None:
         self.name = str(entry["name"])
-        self.status = status
+        self.entry, self.status = entry, status
         self.leads = entry.get("role") in ("leader", "standby_leader")
         self.is_synchronous = entry.get("role") in ("sync_standby", "quorum_standby")
         self.state = str(status.get("state") or f"unreachable ({status.get('error')})")
@@ -73,10 +73,9 @@ class Topology:
         self.is_synchronous = self.has_quorum_commit or is_on(mode)
 
     def summary(self) -> str:
-        entries = zip(self.members, self.listing["members"])
         return "; ".join(
-            f"{m.name}: {entry.get('role')}, {m.status.get('replication_state') or m.state}"
-            for m, entry in entries
+            f"{m.name}: {m.entry.get('role')}, {m.status.get('replication_state') or m.state}"
+            for m in self.members
         )
 
     def member(self, name: str) -> Node:

@@ -14,12 +14,14 @@ from urllib.parse import quote, unquote
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.pgbouncer import Pooler, poolers
+from reprise_patroni.documents import section
 from reprise_patroni.membership.voters import aliases
 from reprise_patroni.refusal import Hopeless, Refusal
 from reprise_patroni.rollout.base import UNREADABLE, Rollout
 from reprise_patroni.rollout.switch import retry
 from reprise_patroni.rollout.topology import Leaderless, Topology
-from reprise_patroni.service import consumers, probes, safeguards
+from reprise_patroni.service import consumers, losses, probes, safeguards
+from reprise_patroni.service.consumers import CONSUMER, SLOT
 from reprise_patroni.service.notes import MEMBER, SEPARATOR, labels, plain, removed
 from reprise_patroni.system import insist
 
@@ -69,9 +71,7 @@ def through(member: Member, pooler: Pooler, place: str, worked: str) -> Iterator
 class RemoteLeader(Member):
     def __init__(self, member: Member, cluster: Topology) -> None:
         super().__init__(member.settings)
-        entry = next(
-            one for one in cluster.listing["members"] if one["name"] == cluster.leader.name
-        )
+        entry = cluster.leader.entry
         self.address = {"PGHOST": str(entry["host"]), "PGPORT": str(entry.get("port") or 5432)}
 
     def login(self) -> dict[str, str]:
@@ -98,7 +98,43 @@ class Service(Rollout):
         found += noted([*self._probes(cluster), self._room()])
         if cluster.member(self._name()).leads:
             found += noted(self._safeguards(cluster))
-        return SEPARATOR.join(found + consumers.noted(self.member, self._name(), cluster))
+            found += self._readers(cluster)
+        return SEPARATOR.join(found)
+
+    def _leader(self, cluster: Topology) -> Member:
+        is_here = cluster.leader.name == self._name()
+        return self.member if is_here else RemoteLeader(self.member, cluster)
+
+    def _readers(self, cluster: Topology) -> list[str]:
+        leader, members = self._leader(cluster), {one.name for one in cluster.members}
+        found = [CONSUMER + name for name in consumers.connected(leader, members)]
+        return found + [SLOT + name for name in consumers.slots(leader)]
+
+    def foresee(self, worked: str, max_pause: str) -> None:
+        """Refuses a change of leader that would lose what may_stop does not name."""
+        cluster, found = self._read(), list[losses.Loss]()
+        me, owed = cluster.member(self._name()), consumers.named(SLOT, self._wanted(worked))
+        if not me.leads and not cluster.never_leads(me):
+            found += losses.of_slots(self.member, owed, section(cluster.config.get("slots")))
+        if self._speaks_for_leader(cluster, worked) and "commits" in labels(worked):
+            found += losses.of_wal(self._leader(cluster))
+        for pooler in poolers(self.listed, self.address):
+            found += losses.of_route(self.member, pooler, cluster.leader.entry, float(max_pause))
+        if found := [(name, text) for name, text in found if name not in self.waived]:
+            names, texts = zip(*found)
+            raise Refusal(f"{'; '.join(texts)} (may_stop={','.join(dict.fromkeys(names))})")
+
+    def absent(self, worked: str) -> str:
+        """A warning, since a reader may come and go as it likes."""
+        with contextlib.suppress(Refusal, *UNREADABLE):
+            cluster, gone = self._read(), {plain(name) for name in removed(worked)}
+            gone |= {plain(name) for member in cluster.members for name in member.senders}
+            names = [
+                one for one in consumers.named(CONSUMER, self._wanted(worked)) if one not in gone
+            ]
+            if names and self._speaks_for_leader(cluster, worked):
+                return f"Warning: {', '.join(names)} read the WAL before this run, but not now."
+        return ""
 
     def working_elsewhere(self, worked: str) -> str:
         cluster = retry(self._read, SETTLING_SECONDS)
@@ -111,9 +147,7 @@ class Service(Rollout):
         if found:
             found += noted(self._safeguards(cluster))
         if "commits" in found:
-            found += consumers.noted(
-                RemoteLeader(self.member, cluster), cluster.leader.name, cluster
-            )
+            found += self._readers(cluster)
         return SEPARATOR.join(found)
 
     def kept(self, worked: str, seconds: str = "0") -> None:
@@ -138,18 +172,12 @@ class Service(Rollout):
 
     def _kept(self, worked: str) -> None:
         cluster, wanted = self._read(), self._wanted(worked)
-        speaks = self._speaks_for_leader(cluster, worked)
-        silent = consumers.uncounted(self.member, self._name(), worked)
-        if speaks and cluster.leader.name != self._name():
-            silent += consumers.uncounted(
-                RemoteLeader(self.member, cluster), cluster.leader.name, worked
-            )
-        if speaks or silent:
-            consumers.demand(cluster, worked, wanted, silent)
+        if self._speaks_for_leader(cluster, worked):
+            consumers.demand_slots(self._leader(cluster), wanted)
         self._require(cluster, worked)
 
     def serves(self, worked: str) -> None:
-        """`kept` without the consumers, which may have been retired before a rollback."""
+        """`kept` without the slots, which may have been dropped before a rollback."""
         self._require(self._read(), worked)
 
     def lost(self, worked: str) -> str:

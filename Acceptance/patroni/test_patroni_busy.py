@@ -1,0 +1,94 @@
+"""Other people's work neither fails a procedure nor hides in a diagnosis."""
+
+import json
+import os
+import shlex
+
+import pytest
+from lab_cluster import BUSY, LAB, eventually, run, said
+
+pytestmark = pytest.mark.soak
+ROUNDS = int(os.environ.get("ROUNDS", 20))
+SLOT = "SELECT slot_name FROM pg_replication_slots WHERE slot_name = 'audit'"
+BLOCKED = "SELECT 1 FROM pg_locks WHERE waitstart < now() - interval '10s'"
+
+
+@pytest.mark.parametrize("runbook", ["switchover", "configure", "restart"])
+def test_no_round_fails(cluster, runbook):
+    with cluster.running(BUSY):
+        timeline = cluster.timeline()
+        for number in range(ROUNDS):
+            inputs = {"set": f"work_mem={number + 5}MB"} if runbook == "configure" else {}
+            cluster.start(runbook, **inputs)
+        leader = cluster.leader()
+        if runbook == "configure":
+            assert cluster.sql(leader, "SHOW work_mem") == f"{ROUNDS + 4}MB"
+        else:
+            assert cluster.timeline() == timeline + ROUNDS
+        cluster.assert_serves(leader)
+        eventually(lambda: cluster.sql(leader, BLOCKED))
+
+
+def test_a_slot_is_kept_or_given_up_by_name(cluster):
+    definition = {"type": "logical", "database": "postgres", "plugin": "test_decoding"}
+    with cluster.running(BUSY):
+        cluster.configure(ignore_slots=[{"name": "audit"}, {"name": "spare"}])
+        eventually(lambda: all("audit" in cluster.rest(host, "/config") for host in cluster.hosts))
+        for name in ("audit", "spare"):
+            cluster.sql(
+                "pg1", f"SELECT pg_create_logical_replication_slot('{name}', 'test_decoding')"
+            )
+        cluster.sql("pg1", "CREATE TABLE unread AS SELECT 'before the switchover' AS text")
+        cluster.refuses_input("(may_stop=audit,spare)", "switchover")
+        cluster.configure(ignore_slots=[{"name": "spare"}], slots={"audit": definition})
+        for host in ("pg2", "pg3"):
+            eventually(lambda host=host: cluster.sql(host, SLOT))
+        cluster.leader()
+        cluster.start("switchover", candidate="pg2", may_stop="spare")
+        changes = "SELECT data FROM pg_logical_slot_peek_changes('audit', NULL, NULL)"
+        assert "before the switchover" in cluster.sql("pg2", changes)
+
+
+def test_a_broken_archive_is_refused_and_then_named_in_the_question(cluster):
+    with cluster.running(BUSY):
+        cluster.configure(postgresql={"parameters": {"archive_command": "false"}})
+        eventually(lambda: cluster.sql("pg1", "SHOW archive_command") == "false")
+        cluster.refuses_input("(may_stop=archiving)", "switchover")
+        assert "ALREADY BROKEN: archiving" in cluster.start("switchover", may_stop="archiving")
+        assert cluster.leader() != "pg1"
+
+
+def test_a_dead_member_does_not_hold_up_a_switchover(cluster):
+    with cluster.running(BUSY):
+        run(LAB, "lose", "pg3")
+        text = said(cluster.start("switchover"))
+        assert "ALREADY BROKEN: the member on pg3" in text and "for good" not in text
+        cluster.rest("pg2", "/primary")
+
+
+def test_the_diagnosis_names_the_clients_errors_and_its_repair_works(cluster):
+    with cluster.running(BUSY):
+        cluster.on("pg3", "systemctl", "stop", "patroni")
+        eventually(lambda: cluster.on("pg1", "grep", "-r", "authentication", log_of(cluster)))
+        text = cluster.start("diagnose", status=1)
+        assert "permission denied for table stock" in said(text) and 'user "shop"' in said(text)
+        [command] = [line for line in text.splitlines() if "repair.runbook" in line]
+        run(LAB, "run", cluster.program, *shlex.split(command)[1:], "--yes")
+        assert cluster.status("pg3")["replication_state"] == "streaming"
+
+
+def log_of(cluster):
+    return cluster.sql("pg1", "SHOW data_directory") + "/log"
+
+
+def test_a_clone_does_not_inherit_the_leaders_past(cluster):
+    with cluster.running(BUSY):
+        cluster.start("switchover", candidate="pg2")
+        cluster.on("pg2", "patronictl", "reinit", "main", "pg3", "--force", "--wait")
+        cluster.leader()
+        cluster.on("pg3", "grep", "-r", "selected new timeline", log_of(cluster))
+        cluster.start("diagnose", status=None)
+        report = json.loads(cluster.reprise("report", "diagnose", "--format=json").stdout)
+        [document] = [json.loads(o["value"]) for o in report["outputs"] if o["name"] == "json"]
+        assert [e["host"] for e in document["recent"] if e["kind"] == "promoted"] == ["pg2"]
+        assert "pg3" not in [e["host"] for e in document["recent"] if e["kind"] == "error"]
