@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shlex
 
 import pytest
@@ -30,7 +31,6 @@ def test_no_round_fails(cluster, runbook):
 
 
 def test_a_slot_is_kept_or_given_up_by_name(cluster):
-    definition = {"type": "logical", "database": "postgres", "plugin": "test_decoding"}
     with cluster.running(BUSY):
         cluster.configure(ignore_slots=[{"name": "audit"}, {"name": "spare"}])
         eventually(lambda: all("audit" in cluster.rest(host, "/config") for host in cluster.hosts))
@@ -39,30 +39,37 @@ def test_a_slot_is_kept_or_given_up_by_name(cluster):
                 "pg1", f"SELECT pg_create_logical_replication_slot('{name}', 'test_decoding')"
             )
         cluster.sql("pg1", "CREATE TABLE unread AS SELECT 'before the switchover' AS text")
-        cluster.refuses_input("(may_stop=audit,spare)", "switchover")
-        cluster.configure(ignore_slots=[{"name": "spare"}], slots={"audit": definition})
+        options = ("--limit=pg1", "--input=candidate=pg2")
+        text = cluster.refuses_input("may_stop=audit,spare", "switchover", *options)
+        keep = re.search(r"patronictl edit-config -s 'slots.audit=.*?'", said(text))[0]
+        cluster.on("pg1", *shlex.split(keep), "--force")
         for host in ("pg2", "pg3"):
             eventually(lambda host=host: cluster.sql(host, SLOT))
         cluster.leader()
-        cluster.start("switchover", candidate="pg2", may_stop="spare")
+        text = cluster.start("switchover", candidate="pg2", may_stop="spare")
+        assert "pg_drop_replication_slot('spare')" in text
         changes = "SELECT data FROM pg_logical_slot_peek_changes('audit', NULL, NULL)"
         assert "before the switchover" in cluster.sql("pg2", changes)
 
 
 def test_a_broken_archive_is_refused_and_then_named_in_the_question(cluster):
     with cluster.running(BUSY):
-        cluster.configure(postgresql={"parameters": {"archive_command": "false"}})
-        eventually(lambda: cluster.sql("pg1", "SHOW archive_command") == "false")
-        cluster.refuses_input("(may_stop=archiving)", "switchover")
+        cluster.configure(postgresql={"parameters": {"archive_command": "missing"}})
+        eventually(lambda: cluster.sql("pg1", "SHOW archive_command") == "missing")
+        # PostgreSQL does not count this kind of failure.
+        cluster.refuses_input("may_stop=archiving", "switchover")
         assert "ALREADY BROKEN: archiving" in cluster.start("switchover", may_stop="archiving")
         assert cluster.leader() != "pg1"
 
 
 def test_a_dead_member_does_not_hold_up_a_switchover(cluster):
     with cluster.running(BUSY):
+        cluster.configure(postgresql={"parameters": {"wal_sender_timeout": "10min"}})
+        eventually(lambda: cluster.sql("pg1", "SHOW wal_sender_timeout") == "10min")
         run(LAB, "lose", "pg3")
-        text = said(cluster.start("switchover"))
-        assert "ALREADY BROKEN: the member on pg3" in text and "for good" not in text
+        text = said(cluster.start("switchover", patience="1m"))
+        assert "Not examined: pg3." in text.partition("confirmed by")[0] and "for good" not in text
+        assert "Successfully switched over" in text
         cluster.rest("pg2", "/primary")
 
 

@@ -52,26 +52,16 @@ def test_the_repair_is_offered_only_if_there_is_one():
 
 
 @pytest.mark.parametrize(
-    ("lines", "shown"),
+    ("message", "shown"),
     [
-        (["permission denied for table orders"], "permission denied for table orders"),
-        (
-            ['relation "orders" does not exist at character 15'],
-            'relation "orders" does not exist at character …',
-        ),
-        (['column "hunter2" does not exist'], "column … does not exist"),
-        (
-            ['invalid input syntax for type integer: "hunter"'],
-            "invalid input syntax for type integer …",
-        ),
-        (["""syntax error at or near "'hunter two'" """], "syntax error at or near …"),
-        (['value "4111111111111111" is out of range'], "value … is out of range"),
-        (
-            ["hunter is wrong", "CONTEXT:  PL/pgSQL function login() line 1 at RAISE"],
-            "an error that a function has raised",
-        ),
+        ("permission denied for table orders", "permission denied for table orders"),
+        ('relation "a" does not exist at character 15', 'relation "a" does not exist …'),
+        ('column "hunter2" does not exist', "column …"),
+        ('invalid input syntax for type integer: "hunter"', "invalid input syntax …"),
+        ("permission denied for alice", "another error"),
+        ("alice smith has no funds", "another error"),
     ],
 )
-def test_an_unknown_error_is_shown_without_its_values(lines, shown):
-    log = [(100, line) for line in ["ERROR:  " + lines[0], *lines[1:]]]
-    assert [(e.kind, e.detail) for e in events_of(log, 100, "")] == [("error", shown)]
+def test_an_unknown_error_is_shown_without_its_values(message, shown):
+    events = events_of([(100, "ERROR:  " + message)], 100, "")
+    assert [(e.kind, e.detail) for e in events] == [("error", shown)]

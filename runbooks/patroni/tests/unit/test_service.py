@@ -156,7 +156,7 @@ class Probes(Case):
         service = self.on("pg1", Service, "\n\n")
         service._probes = lambda *_: []
         service.member.column = lambda query: ["pg2", "feed"]
-        self.slots.return_value = {"orders": False}
+        self.slots.return_value = {"orders": {"moves": False}}
         worked = "h1\t" + service._working()
         service.kept(worked)
         self.assertIn("feed read the WAL before", service.absent(worked))
@@ -212,34 +212,40 @@ class Probes(Case):
 
 
 class Losses(Case):
-    WORKED = "h1\tPostgreSQL on pg1; commits; the logical slot orders\nh2\tPostgreSQL on pg2"
+    SLOT = {"database": "shop", "plugin": "pgoutput", "moves": False}
 
-    def foresee(self, name, may_stop="", poolers="", unarchived="0"):
+    def foresee(self, name, noted="", may_stop="", poolers="", unarchived="0"):
         service = self.on(name, Service, f"\n{may_stop}\n{poolers}")
         service.member.execute = lambda query: unarchived
-        service.foresee(self.WORKED, "30")
+        service.foresee(f"h1\tPostgreSQL on pg1; commits; {noted}\nh2\tPostgreSQL on pg2", "30")
 
-    def test_a_slot_is_kept_only_if_the_replica_has_a_copy_that_advances(self):
-        self.slots.return_value = {"orders": False}
-        with self.refused(r"orders would be lost.*\(may_stop=orders\)"):
-            self.foresee("pg2")
-        self.foresee("pg2", may_stop="orders")
-        self.slots.return_value = {"orders": True}
-        self.foresee("pg2")
-        self.config["slots"], self.slots.return_value = {"orders": {"type": "logical"}}, {}
-        with self.refused("not yet copied"):
-            self.foresee("pg2")
-        self.slots.return_value = {"orders": False}
-        self.foresee("pg2")
+    def test_the_leader_names_a_slot_that_would_stay_behind(self):
+        self.slots.return_value = {"orders": self.SLOT}
+        with self.refused('slots.orders=.*"shop".*"pgoutput".*\n.*may_stop=archiving,orders'):
+            self.foresee("pg1", "the logical slot orders", may_stop="archiving")
+        self.foresee("pg1", "the logical slot orders", may_stop="orders")
 
-    def test_a_replica_that_never_leads_needs_no_slot(self):
-        self.status["pg2"]["tags"] = {"nofailover": True}
-        self.foresee("pg2")
+    def test_a_replica_that_may_lead_needs_a_copy_that_advances(self):
+        noted = "a copy of the slot orders"
+        for slots in ({}, {"orders": self.SLOT}):
+            self.slots.return_value = slots
+            with self.refused("no copy of the logical slot orders"):
+                self.foresee("pg2", noted)
+        self.status["pg3"]["tags"] = {"nofailover": True}
+        self.foresee("pg3", noted)
+        self.slots.return_value = {"orders": {"moves": True}}
+        self.foresee("pg2", noted)
 
-    def test_unarchived_wal(self):
-        with self.refused(r"3 files wait.*\(may_stop=archiving\)"):
-            self.foresee("pg1", unarchived="3")
-        self.foresee("pg1", may_stop="archiving", unarchived="3")
+    def test_a_slot_that_was_given_up_is_named_where_it_stays(self):
+        self.slots.return_value = {"orders": self.SLOT}
+        warning = self.on("pg2", Service, "\norders\n").absent("h1\tPostgreSQL on pg1")
+        self.assertIn("pg_drop_replication_slot('orders')", warning)
+
+    def test_wal_that_waits_is_lost_only_if_archiving_is_broken(self):
+        self.foresee("pg1", "archiving", unarchived="3")
+        with self.refused("3 WAL files.*\n.*may_stop=archiving"):
+            self.foresee("pg1", "not: archiving", unarchived="3")
+        self.foresee("pg1", "not: archiving", may_stop="archiving", unarchived="3")
 
     def test_only_a_name_that_follows_the_leader_must_expire_within_the_pause(self):
         self.entries["pg1"].update(host="192.0.2.1", port=5432)
@@ -253,7 +259,7 @@ class Losses(Case):
             self.console.side_effect = lambda member, text: answers[text]
             self.foresee("pg1", poolers="192.0.2.9")
 
-        with self.refused(r"primary.invalid for 60 s.*may_stop=192.0.2.9:6432"):
+        with self.refused(r"primary.invalid for 60 s.*\n.*may_stop=192.0.2.9:6432"):
             through("primary.invalid", "192.0.2.1", "60")
         through("primary.invalid", "192.0.2.1", "15")
         through("balancer.invalid", "192.0.2.8", "60")

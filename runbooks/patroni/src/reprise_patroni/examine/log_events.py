@@ -44,9 +44,15 @@ REASON = re.compile(
 )
 # Health checks often log in under a name that does not exist, so this is no refusal.
 NO_SUCH_LOGIN = rf"role {NAME} does not exist"
-# Of any other error, the words up to the first that may be a value. Only some objects are named.
-OTHER = re.compile(r'(?:(?:relation|table|constraint|schema|index) "[\w.]+"|"\w*"|[a-z_ -])*')
-VALUE = re.compile(r'(?<!relation )(?<!table )(?<!constraint )(?<!schema )(?<!index )"\w*"(?= |$)')
+# Any other error is quoted only as far as these words go: an application can raise one with any text.
+USUAL = re.compile(
+    r"permission denied for (table|view|sequence|schema|function) \w+"
+    rf"|(relation|prepared statement) {NAME} (does not exist|already exists)"
+    rf"|duplicate key value violates unique constraint {NAME}|null value in column {NAME}"
+    rf"|(insert or update on table|update or delete on table|new row for relation) {NAME}"
+    r"|syntax error|invalid input (syntax|value)|value too long|division by zero|column|function"
+    r"|current transaction is aborted|could not (serialize access|obtain lock)|canceling statement"
+)
 # The first group, if any, is the detail.
 OF_SERVERS = {
     "started": "LOG: .*starting PostgreSQL",
@@ -77,17 +83,14 @@ def classify(line: str) -> tuple[str, str] | None:
                 is_own = kind == "failed" and found[1] != "ERROR"
                 return "fatal" if is_own else kind, message[0][:200]
         if found[1] == "ERROR":
-            return "error", without_values(line[found.end() :])
+            text = line[found.end() :]
+            start = usual[0][:200] if (usual := USUAL.match(text)) else ""
+            return "error", start + " …" * (start != text) if start else "another error"
     if not may_quote_clients(line):
         for kind, pattern in OF_SERVERS.items():
             if message := re.search(pattern, line):
                 return kind, "".join(message.groups(""))[:200]
     return None
-
-
-def without_values(message: str) -> str:
-    start = next(OTHER.finditer(message, 0, 200))[0]
-    return (VALUE.sub("…", start).strip() + " …" * (start != message)).strip()
 
 
 def is_login_of(replicator: str, refusal: str) -> bool:
@@ -99,7 +102,7 @@ def is_login_of(replicator: str, refusal: str) -> bool:
 def events_of(log: list[Dated], now: float, replicator: str) -> list[Event]:
     """Those that differ only in their numbers are one. The members' own logins have other rules."""
     events: dict[tuple[str, str], Event] = {}
-    for place, (time, line) in enumerate(log):
+    for (time, line), (_, following) in zip(log, [*log[1:], (None, "")]):
         if time is None or time < now - HOUR or not WORTH_READING.search(line):
             continue
         if "database system is ready to accept" in line:
@@ -109,11 +112,8 @@ def events_of(log: list[Dated], now: float, replicator: str) -> list[Event]:
         found = classify(line)
         if not found or (found[0] == "refused" and is_login_of(replicator, found[1])):
             continue
-        following = [text for _, text in log[place + 1 : place + 4]]
-        if found[0] == "refused" and (reason := REASON.search("".join(following[:1]))):
+        if found[0] == "refused" and (reason := REASON.search(following)):
             found = (found[0], f"{found[1]}: {reason[1][:200]}")
-        if found[0] == "error" and any(text.endswith(" at RAISE") for text in following):
-            found = ("error", "an error that a function has raised")
         same = found[1] if found[0] == "promoted" else re.sub(r'host "[^"]*"|\d+', "", found[1])
         key, age = (found[0], same), max(0, int(now - time))
         last = events.pop(key, Event(0, 0, 0, *found))

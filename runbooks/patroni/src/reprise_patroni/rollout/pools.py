@@ -154,7 +154,8 @@ class Pausing(Routing):
             print(f"The pools are not paused: {error}", flush=True)
             yield
             return
-        self._checkpoint()
+        # It shortens the one that the clients wait for.
+        self._ask_leader("CHECKPOINT")
         timer = threading.Timer(self._max_pause, self._give_up)
         try:
             temporary.change(self.member, run, NOTE, uuid.uuid4().hex)
@@ -207,12 +208,12 @@ class Pausing(Routing):
                 f"PgBouncer at {pooler} can't pause: {pool['database']} has clients in session mode",
             )
 
-    def _checkpoint(self) -> None:
-        """Shortens the one that the clients wait for. The leader may refuse a remote login."""
+    def _ask_leader(self, statement: str) -> None:
+        """For what only saves time: the leader may refuse a remote login."""
         entry = self._read().leader.entry
         is_here = entry["name"] == self._name()
         login = self.member.environment() if is_here else self.member.superuser_login(entry)
-        attempt("psql", "-XAtqwc", "CHECKPOINT", env=login)
+        attempt("psql", "-XAtqwc", statement, env=login)
 
     def _drain(self, pooler: Pooler) -> None:
         seconds = self._max_pause * DRAIN_SHARE

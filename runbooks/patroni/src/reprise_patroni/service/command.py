@@ -14,18 +14,18 @@ from urllib.parse import quote, unquote
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.pgbouncer import Pooler, poolers
-from reprise_patroni.documents import section
 from reprise_patroni.membership.voters import aliases
 from reprise_patroni.refusal import Hopeless, Refusal
 from reprise_patroni.rollout.base import UNREADABLE, Rollout
 from reprise_patroni.rollout.switch import retry
 from reprise_patroni.rollout.topology import Leaderless, Topology
 from reprise_patroni.service import consumers, losses, probes, safeguards
-from reprise_patroni.service.consumers import CONSUMER, SLOT
+from reprise_patroni.service.consumers import CONSUMER, MOVABLE, SLOT
 from reprise_patroni.service.notes import MEMBER, SEPARATOR, labels, plain, removed
 from reprise_patroni.system import insist
 
 POOLED = re.compile(r"(?:queries|writes) to (\S+)")
+UNARCHIVED = "not: archiving"
 SETTLING_SECONDS = 20
 RETRY_SECONDS = 0.5
 
@@ -83,8 +83,8 @@ class Service(Rollout):
         """The context has a line each for the host's address and may_stop, and then its PgBouncers."""
         super().__init__(member, "")
         self.address, waived, self.listed = context.split("\n", 2)
-        names = waived.replace(",", " ").split()
-        self.waived = {*names, *map(quote, names)}
+        self.named = waived.replace(",", " ").split()
+        self.waived = {*self.named, *map(quote, self.named)}
 
     def working(self) -> str:
         """Nothing if the member is down."""
@@ -99,7 +99,12 @@ class Service(Rollout):
         if cluster.member(self._name()).leads:
             found += noted(self._safeguards(cluster))
             found += self._readers(cluster)
-        return SEPARATOR.join(found)
+        return self._note(found)
+
+    def _note(self, found: list[str]) -> str:
+        """What is switched off is not broken."""
+        is_off = UNARCHIVED in found and self.member.execute("SHOW archive_mode") == "off"
+        return SEPARATOR.join(one for one in found if not (is_off and one == UNARCHIVED))
 
     def _leader(self, cluster: Topology) -> Member:
         is_here = cluster.leader.name == self._name()
@@ -108,33 +113,47 @@ class Service(Rollout):
     def _readers(self, cluster: Topology) -> list[str]:
         leader, members = self._leader(cluster), {one.name for one in cluster.members}
         found = [CONSUMER + name for name in consumers.connected(leader, members)]
-        return found + [SLOT + name for name in consumers.slots(leader)]
+        for name, slot in consumers.slots(leader, cluster.config).items():
+            found += [SLOT + name] + [MOVABLE + name] * slot["moves"]
+        return found
 
     def foresee(self, worked: str, max_pause: str) -> None:
         """Refuses a change of leader that would lose what may_stop does not name."""
         cluster, found = self._read(), list[losses.Loss]()
-        me, owed = cluster.member(self._name()), consumers.named(SLOT, self._wanted(worked))
-        if not me.leads and not cluster.never_leads(me):
-            found += losses.of_slots(self.member, owed, section(cluster.config.get("slots")))
-        if self._speaks_for_leader(cluster, worked) and "commits" in labels(worked):
+        me, owed = cluster.member(self._name()), consumers.named(MOVABLE, labels(worked))
+        if owed and not me.leads and not cluster.never_leads(me):
+            found += losses.of_copies(consumers.slots(self.member, cluster.config), owed)
+        if self._speaks_for_leader(cluster, worked) and consumers.named(SLOT, labels(worked)):
+            found += losses.of_slots(consumers.slots(self._leader(cluster), cluster.config))
+        # Not if the leader is outside the run, and admits nobody.
+        is_seen = me.leads or "commits" in labels(worked)
+        if self._speaks_for_leader(cluster, worked) and is_seen and UNARCHIVED in labels(worked):
             found += losses.of_wal(self._leader(cluster))
         for pooler in poolers(self.listed, self.address):
             found += losses.of_route(self.member, pooler, cluster.leader.entry, float(max_pause))
         if found := [(name, text) for name, text in found if name not in self.waived]:
             names, texts = zip(*found)
-            raise Refusal(f"{'; '.join(texts)} (may_stop={','.join(dict.fromkeys(names))})")
+            accepted = "to accept that: --input may_stop=" + ",".join(sorted({*names, *self.named}))
+            raise Refusal("\n".join([*texts, accepted]))
 
     def absent(self, worked: str) -> str:
-        """A warning, since a reader may come and go as it likes."""
+        """Warnings about readers, which may come and go as they like, and about slots that were given up."""
+        found = []
         with contextlib.suppress(Refusal, *UNREADABLE):
-            cluster, gone = self._read(), {plain(name) for name in removed(worked)}
-            gone |= {plain(name) for member in cluster.members for name in member.senders}
-            names = [
-                one for one in consumers.named(CONSUMER, self._wanted(worked)) if one not in gone
-            ]
-            if names and self._speaks_for_leader(cluster, worked):
-                return f"Warning: {', '.join(names)} read the WAL before this run, but not now."
-        return ""
+            cluster = self._read()
+            present = {*removed(worked), *(name for one in cluster.members for name in one.senders)}
+            if self._speaks_for_leader(cluster, worked):
+                gone = {*consumers.named(CONSUMER, self._wanted(worked))} - {*map(plain, present)}
+                found += [
+                    f"{name} read the WAL before this run, but not now" for name in sorted(gone)
+                ]
+            elif self.named:
+                found += [
+                    f"a lost slot retains WAL here: SELECT pg_drop_replication_slot('{name}')"
+                    for name, slot in consumers.slots(self.member, cluster.config).items()
+                    if name in self.named and not slot["moves"]
+                ]
+        return "\n".join(f"Warning: {text}" for text in found)
 
     def working_elsewhere(self, worked: str) -> str:
         cluster = retry(self._read, SETTLING_SECONDS)
@@ -148,7 +167,7 @@ class Service(Rollout):
             found += noted(self._safeguards(cluster))
         if "commits" in found:
             found += self._readers(cluster)
-        return SEPARATOR.join(found)
+        return self._note(found)
 
     def kept(self, worked: str, seconds: str = "0") -> None:
         retry(lambda: self._kept(worked), float(seconds))

@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 from reprise_patroni.access.member import Member
+from reprise_patroni.documents import Json, section
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.service.notes import plain
 
 CONSUMER = "replication to the consumer "
 SLOT = "the logical slot "
+MOVABLE = "a copy of the slot "
 # Backups and the first copy of a subscribed table end by themselves.
 CONSUMERS = r"""SELECT DISTINCT application_name FROM pg_stat_replication WHERE state = 'streaming'
     AND application_name !~ '^pg_basebackup$|_sync_\d' AND NOT EXISTS (
       SELECT FROM pg_replication_slots WHERE active_pid = pid AND temporary) ORDER BY 1 LIMIT 50"""
-# PostgreSQL 17 can keep a standby's slot `synced` by itself.
-SLOTS = r"""SELECT slot_name, to_json(slots) ->> 'synced' = 'true' AS is_synced
+# PostgreSQL 17 can keep a standby's copy of a `failover` slot `synced` by itself.
+SLOTS = r"""SELECT slot_name, database, plugin,
+    to_json(slots) ->> CASE WHEN pg_is_in_recovery() THEN 'synced' ELSE 'failover' END = 'true' AS syncs
     FROM pg_replication_slots slots WHERE slot_type = 'logical' AND NOT temporary
     AND slot_name !~ '^pg_\d+_sync_' AND wal_status IS DISTINCT FROM 'lost' ORDER BY 1 LIMIT 200"""
 
@@ -22,9 +25,14 @@ def connected(member: Member, members: set[str]) -> list[str]:
     return [plain(name) for name in member.column(CONSUMERS) if name not in members]
 
 
-def slots(member: Member) -> dict[str, bool]:
-    """For each logical slot, whether PostgreSQL synchronizes it."""
-    return {row["slot_name"]: bool(row["is_synced"]) for row in member.rows(SLOTS)}
+def slots(member: Member, config: Json) -> dict[str, Json]:
+    """The logical ones. Patroni or PostgreSQL advances the replicas' copies of one that `moves`."""
+    permanent = section(config.get("slots"))
+    rows = {row["slot_name"]: row for row in member.rows(SLOTS)}
+    return {
+        name: {**row, "moves": bool(row["syncs"]) or name in permanent}
+        for name, row in rows.items()
+    }
 
 
 def named(kind: str, wanted: set[str]) -> list[str]:
@@ -33,7 +41,7 @@ def named(kind: str, wanted: set[str]) -> list[str]:
 
 def demand_slots(leader: Member, wanted: set[str]) -> None:
     owed = named(SLOT, wanted)
-    if lost := owed and sorted({*owed} - slots(leader).keys()):
+    if lost := owed and sorted({*owed} - slots(leader, {}).keys()):
         raise Refusal(
             f"the leader lacks {SLOT}{', '.join(lost)}, which it had before this run",
             "SELECT slot_name, wal_status FROM pg_replication_slots",

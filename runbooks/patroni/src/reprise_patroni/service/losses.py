@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import json
+import shlex
 from collections.abc import Iterator
 
 from reprise_patroni.access.member import Member
@@ -11,29 +13,33 @@ from reprise_patroni.access.pgbouncer import Pooler
 from reprise_patroni.documents import Json
 from reprise_patroni.membership.voters import aliases
 from reprise_patroni.refusal import Refusal
-from reprise_patroni.service import consumers
 
 Loss = tuple[str, str]
-UNARCHIVED = """SELECT count(*) FROM pg_ls_archive_statusdir(), pg_stat_archiver
-    WHERE name ~ 'ready$' AND last_failed_time > coalesce(last_archived_time, '-infinity')"""
+WAITING = "SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name ~ 'ready$'"
 
 
-def of_slots(replica: Member, owed: list[str], permanent: Json) -> Iterator[Loss]:
-    """A former leader may still have a slot that nobody advances."""
-    present = consumers.slots(replica) if owed else {}
+def of_slots(slots: dict[str, Json]) -> Iterator[Loss]:
+    for name, slot in slots.items():
+        if not slot["moves"]:
+            entry = {"type": "logical", "database": slot["database"], "plugin": slot["plugin"]}
+            command = "patronictl edit-config -s " + shlex.quote(
+                f"slots.{name}={json.dumps(entry)}"
+            )
+            yield name, f"the logical slot {name} would be lost; to keep it, run: {command}"
+
+
+def of_copies(slots: dict[str, Json], owed: list[str]) -> Iterator[Loss]:
     for name in owed:
-        if name not in permanent and not present.get(name):
-            keep = "to keep it, add it to `slots` with patronictl edit-config"
-            yield name, f"the logical slot {name} would be lost: {keep}"
-        elif name not in present:
-            yield name, f"Patroni has not yet copied the logical slot {name} to this replica"
+        if not slots.get(name, {}).get("moves"):
+            yield name, f"this replica has no copy of the logical slot {name} yet"
 
 
 def of_wal(leader: Member) -> Iterator[Loss]:
-    if (count := leader.execute(UNARCHIVED)) != "0":
+    """While archiving is broken."""
+    if (count := leader.execute(WAITING)) != "0":
         yield (
             "archiving",
-            f"archiving fails, so the archive would never get the leader's last WAL ({count} files wait)",
+            f"archiving is broken, and {count} WAL files would never reach the archive",
         )
 
 
