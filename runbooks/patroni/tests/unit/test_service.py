@@ -221,7 +221,7 @@ class Losses(Case):
 
     def test_the_leader_names_a_slot_that_would_stay_behind(self):
         self.slots.return_value = {"orders": self.SLOT}
-        with self.refused('slots.orders=.*"shop".*"pgoutput".*\n.*may_stop=archiving,orders'):
+        with self.refused('slots.orders=.*"shop".*"pgoutput".*may_stop=archiving,orders'):
             self.foresee("pg1", "the logical slot orders", may_stop="archiving")
         self.foresee("pg1", "the logical slot orders", may_stop="orders")
 
@@ -243,7 +243,7 @@ class Losses(Case):
 
     def test_wal_that_waits_is_lost_only_if_archiving_is_broken(self):
         self.foresee("pg1", "archiving", unarchived="3")
-        with self.refused("3 WAL files.*\n.*may_stop=archiving"):
+        with self.refused("3 WAL files.*may_stop=archiving"):
             self.foresee("pg1", "not: archiving", unarchived="3")
         self.foresee("pg1", "not: archiving", may_stop="archiving", unarchived="3")
 
@@ -259,7 +259,7 @@ class Losses(Case):
             self.console.side_effect = lambda member, text: answers[text]
             self.foresee("pg1", poolers="192.0.2.9")
 
-        with self.refused(r"primary.invalid for 60 s.*\n.*may_stop=192.0.2.9:6432"):
+        with self.refused(r"primary.invalid for 60 s.*may_stop=192.0.2.9:6432"):
             through("primary.invalid", "192.0.2.1", "60")
         through("primary.invalid", "192.0.2.1", "15")
         through("balancer.invalid", "192.0.2.8", "60")

@@ -20,8 +20,9 @@ T = TypeVar("T")
 COUNT = "synchronous_node_count"
 PATCH_SECONDS = 10
 ROUTE_SECONDS = 20
-# A live reader reports at least every 10 seconds, unless it was told otherwise.
-END_SENDERS = """SELECT pg_terminate_backend(pid) FROM pg_stat_replication
+# A live reader reports at least every 10 seconds. After one signal, a sender waits to tell its peer.
+END_SENDERS = """SELECT pg_terminate_backend(pid), pg_sleep(0.3), pg_terminate_backend(pid)
+    FROM pg_stat_replication
     WHERE application_name = ANY ('{{{dead}}}') OR reply_time < now() - interval '15 seconds'"""
 
 

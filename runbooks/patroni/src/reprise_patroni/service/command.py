@@ -133,8 +133,10 @@ class Service(Rollout):
             found += losses.of_route(self.member, pooler, cluster.leader.entry, float(max_pause))
         if found := [(name, text) for name, text in found if name not in self.waived]:
             names, texts = zip(*found)
-            accepted = "to accept that: --input may_stop=" + ",".join(sorted({*names, *self.named}))
-            raise Refusal("\n".join([*texts, accepted]))
+            accepted = "to accept: --input may_stop=" + ",".join(sorted({*names, *self.named}))
+            # The screen cuts a long reason.
+            asked = "what a change of leader would lose"
+            raise Refusal(f"{texts[0]} ({accepted})", asked, "; ".join(texts[1:]))
 
     def absent(self, worked: str) -> str:
         """Warnings about readers, which may come and go as they like, and about slots that were given up."""
