@@ -97,7 +97,10 @@ PROGRAMS = {
         "Service",
         (
             (SERVICE, "working working_elsewhere kept intact serves lost absent"),
-            ("pg_replication_slots, pg_stat_archiver, and each PgBouncer's dns_max_ttl", "foresee"),
+            (
+                "pg_replication_slots, the archiver's queue, and each PgBouncer's dns_max_ttl",
+                "foresee",
+            ),
         ),
     ),
     "switch": Program(

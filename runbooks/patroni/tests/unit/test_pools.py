@@ -141,6 +141,16 @@ class RouteForReads(unittest.TestCase):
         configure(after)
         return found._leads_on(self.POOLER, holds.__eq__, known)
 
+    def test_one_failed_login_does_not_excuse_a_route(self):
+        routes, failures = [self.WRITES, self.READS], [Refusal("too many clients")]
+
+        def leads(route):
+            if route == self.WRITES and failures:
+                raise failures.pop()
+            return True
+
+        self.assertFalse(self.resumes(routes, routes, self.READS, leads))
+
     def test_it_does_not_stand_in_for_the_route_for_writes(self):
         routes = [self.WRITES, self.READS]
         self.assertFalse(self.resumes(routes, routes, self.READS))

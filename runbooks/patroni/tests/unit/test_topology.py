@@ -189,3 +189,14 @@ class Updates(Case):
                 commands.installed("")
         commands._installed = lambda: 150005
         commands.installed("")
+
+
+class DeadSenders(Case):
+    def test_neither_the_successor_nor_a_running_member_is_cut_off(self):
+        switching = self.on("pg1", Switching)
+        switching._ask_leader = mock.Mock()
+        self.status["pg2"] = {"error": "down"}
+        switching._end_dead_senders("pg2")
+        switching._ask_leader.assert_not_called()
+        switching._end_dead_senders("pg3")
+        switching._ask_leader.assert_called_once()

@@ -13,7 +13,6 @@ from reprise_patroni.refusal import Hopeless, Refusal
 from reprise_patroni.rollout.base import UNREADABLE
 from reprise_patroni.rollout.pools import Overrun, Pausing
 from reprise_patroni.rollout.topology import Leaderless
-from reprise_patroni.service.notes import plain
 from reprise_patroni.system import insist, wait_for
 
 T = TypeVar("T")
@@ -22,8 +21,8 @@ PATCH_SECONDS = 10
 ROUTE_SECONDS = 20
 # A live reader reports at least every 10 seconds. After one signal, a sender waits to tell its peer.
 END_SENDERS = """SELECT pg_terminate_backend(pid), pg_sleep(0.3), pg_terminate_backend(pid)
-    FROM pg_stat_replication
-    WHERE application_name = ANY ('{{{dead}}}') OR reply_time < now() - interval '15 seconds'"""
+    FROM pg_stat_replication WHERE NOT '{spared}'::jsonb ? application_name
+    AND ('{members}'::jsonb ? application_name OR reply_time < now() - interval '15 seconds')"""
 
 
 def retry(attempt: Callable[[], T], seconds: float) -> T:
@@ -114,7 +113,7 @@ class Switching(Pausing):
     def _hand_over(self, former: str, name: str, patience: str, run: str, is_return: bool) -> None:
         seconds = float(patience)
         with self._synchronous(name, seconds, run):
-            self._end_dead_senders()
+            self._end_dead_senders(name)
             with self._paused(run, patience, is_return):
                 status, text = self._change(
                     "POST", "/switchover", {"leader": former, "candidate": name}
@@ -125,12 +124,15 @@ class Switching(Pausing):
                     retry(lambda: self.replaced(former, ""), seconds)
             retry(lambda: self.replaced(former, ""), seconds if status == 200 else min(seconds, 30))
 
-    def _end_dead_senders(self) -> None:
-        """The leader's shutdown would wait for them for up to wal_sender_timeout, without any writes."""
+    def _end_dead_senders(self, successor: str) -> None:
+        """The leader's shutdown would wait for them for up to wal_sender_timeout, without any writes.
+        A member that runs is spared whatever its clock says: it must get the last WAL."""
         cluster = self._read()
-        if cluster.leader.senders.keys() - {m.name for m in cluster.members if m.runs}:
-            dead = [plain(m.name) for m in cluster.members if not m.runs]
-            self._ask_leader(END_SENDERS.format(dead=",".join(dead)))
+        spared = [successor, *(m.name for m in cluster.members if m.runs)]
+        if cluster.leader.senders.keys() - {*spared}:
+            lists = {"spared": spared, "members": [m.name for m in cluster.members]}
+            texts = {key: json.dumps(names).replace("'", "''") for key, names in lists.items()}
+            self._ask_leader(END_SENDERS.format(**texts))
 
     @contextlib.contextmanager
     def _synchronous(self, name: str, seconds: float, run: str) -> Iterator[None]:
