@@ -91,7 +91,8 @@ class Finding(ServedTest):
         )
         self.assertEqual(ada.submit(path, do="resume", seen=seen, **fields).status, 303)
         ada.wait(run, "succeeded")
-        self.assertIn(">2</span>", ada.send("GET", f"/run/{run['run']}/log?step=first").text)
+        # Pages share one reading of the journal, which may be a moment behind the API.
+        eventually(lambda: ">2</span>" in ada.send("GET", f"/run/{run['run']}/log?step=first").text)
 
     def test_the_page_says_what_the_terminal_says(self):
         ada, place = self.ada, self.place
