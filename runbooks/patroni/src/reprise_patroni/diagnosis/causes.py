@@ -17,7 +17,7 @@ from reprise_patroni.diagnosis.faults import (
 )
 from reprise_patroni.diagnosis.ranking import Ranking
 from reprise_patroni.diagnosis.room import shortage
-from reprise_patroni.diagnosis.rules import Finding, Rules
+from reprise_patroni.diagnosis.rules import Finding, Rules, clauses
 from reprise_patroni.diagnosis.states import STATES, UNKNOWN, state_of
 from reprise_patroni.diagnosis.unexplained import add_unquoted_errors, with_one_unknown
 from reprise_patroni.facts import Facts
@@ -93,8 +93,7 @@ def restrict_remedies(findings: list[Finding], c: Cluster) -> None:
         elif order and finding.cause in ("patroni-stopped", "too-far-behind"):
             finding.remedy = f"Fix any other cause, and keep to the order under {carrier}."
         elif re.search("aside.*clone", finding.remedy):
-            shortages = [shortage(m, c) for m in c.members if m.name in finding.evidence]
-            if text := "; ".join(filter(None, shortages)):
+            if text := clauses(*(shortage(m, c) for m in c.members if m.name in finding.evidence)):
                 finding.remedy = f"Make room first: {text}. {finding.remedy}"
 
 

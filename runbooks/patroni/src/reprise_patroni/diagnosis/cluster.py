@@ -14,6 +14,7 @@ from reprise_patroni.knowledge import Knowledge
 from reprise_patroni.postgres.wal import lsn
 
 T = TypeVar("T")
+AHEAD = re.compile(r"point ([0-9A-F]+/[0-9A-F]+) is ahead.* ([0-9A-F]+/[0-9A-F]+)$")
 
 
 class Cluster(Knowledge):
@@ -25,6 +26,7 @@ class Cluster(Knowledge):
         self.missing = self.where(lambda m: not m.get(lambda m: m.serves))
         self.primaries = self.where(lambda m: m.is_primary)
         self.unexamined = self.where(lambda m: not m.is_examined)
+        self.with_gaps = self.where(lambda m: m.gaps)
         self.databases = self.where(lambda m: m.data == "database")
         self.dcs_readers = self.where(lambda m: m.dcs_read)
         self.is_standby = bool(self.where(lambda m: m.dcs_read and m.standby_source))
@@ -75,11 +77,9 @@ class Cluster(Knowledge):
     @property
     def initialize(self) -> str:
         """Empty if no member can read the DCS."""
-        return (
-            ""
-            if self.has_no_dcs
-            else min(self.from_dcs(Facts.initialize) or [m.initialize for m in self.members])
-        )
+        if self.has_no_dcs:
+            return ""
+        return min(self.from_dcs(Facts.initialize) or [m.initialize for m in self.members])
 
     def name_in_dcs(self, m: MemberFacts) -> str:
         """For a host that does not tell: its own name, or the only one that is left. Else empty."""
@@ -109,31 +109,21 @@ class Cluster(Knowledge):
     def stray_wal(self, m: MemberFacts) -> int:
         """About how many bytes a member has that the leader's history lacks."""
         line = m.get(lambda m: m.logged("is ahead of the WAL flush") * (not m.serves))
-        if ahead := re.search(
-            r"point ([0-9A-F]+/[0-9A-F]+) is ahead.* ([0-9A-F]+/[0-9A-F]+)$", line or ""
-        ):
+        if ahead := AHEAD.search(line or ""):
             # The leader may have overtaken it since, with other WAL.
             return max(1, lsn(ahead[1]) - lsn(ahead[2])) * len(self.leaders[:1])
-        if (
-            m.get(lambda m: m.serves)
-            or len(self.leaders) != 1
-            or m.history == self.leaders[0].history
-            or m.serves
-        ):
+        if m not in self.missing or len(self.leaders) != 1:
+            return 0
+        if m.history == self.leaders[0].history or m.serves:
             return 0
         return m.wal_beyond(self.leaders[0]) or 0
 
     def closed_ports(self, targets: list[MemberFacts]) -> list[str]:
         # The ports of a container in a restart loop come and go.
         steady = self.where(lambda m: m in targets and m.container == "running" and not m.restarts)
-        return [
-            port
-            for port in sorted({port for ports in self.each(Facts.closed) for port in ports})
-            if any(
-                port == m.get(Facts.raft_self) or port.rpartition(":")[0] == m.address
-                for m in steady
-            )
-        ]
+        rafts, hosts = {m.get(Facts.raft_self) for m in steady}, {m.address for m in steady}
+        closed = {port for ports in self.each(Facts.closed) for port in ports}
+        return sorted(port for port in closed if port in rafts or port.rpartition(":")[0] in hosts)
 
     def misconfigured_raft(self) -> list[MemberFacts]:
         everyone = set(self.each(Facts.raft_self))

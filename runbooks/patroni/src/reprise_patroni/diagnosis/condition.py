@@ -9,15 +9,8 @@ from __future__ import annotations
 import sys
 
 from reprise_patroni.diagnosis.cluster import Cluster, cluster_of_run
-from reprise_patroni.diagnosis.outlook import failover_of, has_full_disk
-from reprise_patroni.diagnosis.overview import (
-    ENGLISH,
-    about_failover,
-    about_writes,
-    listed,
-    table,
-    wrapped,
-)
+from reprise_patroni.diagnosis.outlook import failover_of
+from reprise_patroni.diagnosis.overview import about_failover, about_writes, listed, table, wrapped
 from reprise_patroni.facts import Facts
 
 
@@ -66,23 +59,19 @@ def way_to_a_leader(c: Cluster) -> list[str]:
     failover = failover_of(c)
     if c.primaries or c.is_standby or failover.blocker or failover.candidates or not failover.best:
         return []
-    if has_full_disk(failover.best):
+    if failover.best.has_full_disk:
         return []
-    command = f"patronictl failover --candidate {c.name_in_dcs(failover.best)}"
-    return [
-        "",
-        "If the former leader is lost for good, keep it down, and force a failover:",
-        "  " + command,
-    ]
+    advice = "If the former leader is lost for good, keep it down, and force a failover:"
+    return ["", advice, f"  patronictl failover --candidate {c.name_in_dcs(failover.best)}"]
 
 
 def condition(c: Cluster, run: str, primary: str = "") -> list[str]:
-    sentences = [about_writes(c, ENGLISH), *about_settings(c, run), about_failover(c, ENGLISH)]
+    sentences = [about_writes(c), *about_settings(c, run), about_failover(c)]
     sentences += [
         f"Warning: on {m.name}, {one}." for m in c.members for one in m.get(Facts.blockers) or ()
     ]
     lines = [line for sentence in sentences for line in wrapped(sentence)]
-    return [*lines, "", *table(c, ENGLISH), *way_without(primary, c, run), *way_to_a_leader(c)]
+    return [*lines, "", *table(c), *way_without(primary, c, run), *way_to_a_leader(c)]
 
 
 def main(argv: list[str]) -> None:

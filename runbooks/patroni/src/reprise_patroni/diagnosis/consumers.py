@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
 from reprise_patroni.events import Event
 
@@ -17,18 +19,15 @@ def is_about_member(event: Event, c: Cluster) -> bool:
     """A member's trouble with replication is found on that member."""
     if any(f'slot "{name}"' in event.detail for name in c.each(lambda m: m.slot_name)):
         return True
-    is_of_sender = any(
-        words in event.detail
-        for words in ("WAL segment", "standby conn", 'could not open file "./')
-    )
+    is_of_sender = re.search(r'WAL segment|standby conn|could not open file "\./', event.detail)
     has_rejoined = c.where(lambda m: any(e.age <= event.age + 5 for e in m.happened("started")))
-    return is_of_sender and bool(c.missing or has_rejoined)
+    return bool(is_of_sender and (c.missing or has_rejoined))
 
 
 def current_errors(m: MemberFacts, c: Cluster, *kinds: str) -> str:
     events = [e for e in m.happened(*kinds) if e.age <= QUIET and e.lately >= OUTAGE]
     is_creating_slots = any("Failed to create" in e.detail for e in m.happened("patroni-error"))
-    is_judged = m.sql and not m.connections_full and not c.where(lambda one: one.gaps)
+    is_judged = m.sql and not m.connections_full and not c.with_gaps
     return "; ".join(
         f"{e.detail} ({e.lately} times in the last minute)"
         for e in events

@@ -9,6 +9,7 @@ from itertools import takewhile
 from reprise_patroni import facts
 from reprise_patroni.events import Event, read_events
 from reprise_patroni.facts import Facts
+from reprise_patroni.postgres.space import is_full
 
 
 class MemberFacts(Facts):
@@ -34,18 +35,14 @@ class MemberFacts(Facts):
 
     @property
     def is_reached(self) -> bool:
-        return self.get(Facts.docker) != "" and any(
-            name in Facts.__annotations__ for name in vars(self)
-        )
+        has_facts = not vars(self).keys().isdisjoint(Facts.__annotations__)
+        return has_facts and self.get(Facts.docker) != ""
 
     @cached_property
     def gaps(self) -> list[str]:
         """The facts that are unknown although no probe has reported a failure."""
-        if (
-            not self.is_reached
-            or self.get(Facts.inspected) is False
-            or self.shows(Facts.config_error)
-        ):
+        has_failed = self.get(Facts.inspected) is False or self.shows(Facts.config_error)
+        if has_failed or not self.is_reached:
             return []
         due = [facts.SERVICE, facts.OUTCOMES, facts.CONFIGURATION, facts.NETWORK, facts.LOGS]
         due += [facts.DIRECTORY] * (self.get(Facts.data) != "unreadable")
@@ -55,18 +52,15 @@ class MemberFacts(Facts):
         due += [facts.DCS] * bool(self.get(Facts.dcs_read))
         if self.get(lambda m: m.sql and not m.sql_error):
             due += [facts.SQL, facts.CLIENTS, facts.SAMPLES, facts.RECEIVER]
-        left_out = (
-            (facts.NETWORK, facts.LOGS, facts.SAMPLES, facts.DELAY) if self.get(Facts.brief) else ()
-        )
-        return self.lacks(*(probe for probe in due if probe not in left_out))
+        if self.get(Facts.brief):
+            left_out = (facts.NETWORK, facts.LOGS, facts.SAMPLES, facts.DELAY)
+            due = [probe for probe in due if probe not in left_out]
+        return self.lacks(*due)
 
     @property
     def is_examined(self) -> bool:
-        return (
-            self.is_reached
-            and not self.malformed
-            and bool(self.get(lambda m: m.inspected and not m.config_error))
-        )
+        is_inspected = self.shows(lambda m: m.inspected and not m.config_error)
+        return self.is_reached and is_inspected and not self.malformed
 
     @property
     def is_primary(self) -> bool:
@@ -74,11 +68,8 @@ class MemberFacts(Facts):
         if self.sql or not self.postgres:
             return self.sql == "primary"
         # A copy of a primary has its pg_control, until recovery has begun.
-        return (
-            not self.recovery_signal
-            and self.postmaster in ("ready", "stopping")
-            and self.was_primary
-        )
+        is_up = not self.recovery_signal and self.postmaster in ("ready", "stopping")
+        return is_up and self.was_primary
 
     @property
     def follows_archive(self) -> bool:
@@ -91,11 +82,8 @@ class MemberFacts(Facts):
             return False
         if self.leads or self.replication == "streaming":
             return True
-        return (
-            self.sql == "replica"
-            and (self.nostream or self.awaits_delay)
-            and self.state == "running"
-        )
+        is_excused = self.sql == "replica" and (self.nostream or self.awaits_delay)
+        return is_excused and self.state == "running"
 
     @property
     def slot_name(self) -> str:
@@ -112,6 +100,20 @@ class MemberFacts(Facts):
     def has_foreign_data(self) -> bool:
         owner, user = (name.partition(":")[0] for name in (self.owner, self.service_owner))
         return user not in ("", "0", owner)
+
+    @property
+    def has_full_disk(self) -> bool:
+        return self.shows(lambda m: is_full(m.disk_percent, m.disk_free))
+
+    @property
+    def is_asynchronous(self) -> bool:
+        names = [name.lower() for name in self.synchronous]
+        return bool(names) and self.member_name.lower() not in names
+
+    @property
+    def reached(self) -> int:
+        """At least."""
+        return max(self.get(fact) or 0 for fact in (Facts.position, Facts.replayed, Facts.received))
 
     def logged(self, pattern: str) -> str:
         """The latest matching error."""

@@ -14,14 +14,6 @@ from reprise_patroni.postgres.space import is_full
 IN_FLIGHT_BYTES = 64 << 10
 
 
-def has_full_disk(m: MemberFacts) -> bool:
-    return bool(m.get(lacks_space))
-
-
-def lacks_space(m: MemberFacts) -> bool:
-    return is_full(m.disk_percent, m.disk_free)
-
-
 def write_obstacle(m: MemberFacts) -> str:
     """Why a new client of this primary can't commit a write, as a key of the overview's words."""
     return first_that_holds(
@@ -35,7 +27,7 @@ def write_obstacle(m: MemberFacts) -> str:
                 for n in re.findall(r"has (\d+) transaction", m.wraparound)
             ),
             "waiting": lambda: m.awaits_standby or m.commits_hang,
-            "no-space": lambda: lacks_space(m),
+            "no-space": lambda: is_full(m.disk_percent, m.disk_free),
         }
     )
 
@@ -61,11 +53,6 @@ class Failover(NamedTuple):
     is_known: bool
 
 
-def reached(m: MemberFacts) -> int:
-    """At least."""
-    return max(m.get(fact) or 0 for fact in (Facts.position, Facts.replayed, Facts.received))
-
-
 def promotion_obstacle(m: MemberFacts, c: Cluster) -> str:
     """The tests of `is_healthiest_node` in Patroni's ha.py that concern one member, and one of ours:
     Patroni may promote a member that has diverged, but that is no failover that works."""
@@ -79,7 +66,7 @@ def promotion_obstacle(m: MemberFacts, c: Cluster) -> str:
             "not-ready": lambda: m.state != "running",
             "no-dcs": lambda: not m.dcs_read,
             "watchdog": lambda: m.watchdog_missing,
-            "asynchronous": lambda: is_asynchronous(m),
+            "asynchronous": lambda: m.is_asynchronous,
             "behind": lambda: (
                 m.dcs_position - max(m.replayed, m.received, m.position) > m.maximum_lag
             ),
@@ -88,10 +75,6 @@ def promotion_obstacle(m: MemberFacts, c: Cluster) -> str:
             ),
         }
     )
-
-
-def is_asynchronous(m: MemberFacts) -> bool:
-    return bool(m.synchronous) and m.member_name.lower() not in map(str.lower, m.synchronous)
 
 
 def is_gone(m: MemberFacts, c: Cluster) -> bool:
@@ -108,14 +91,19 @@ def missing_wal(m: MemberFacts, c: Cluster) -> int | None:
             return int(text)
     known = c.each(lambda one: one.position if one.was_primary or one.leads else 0)
     latest = max([m.get(Facts.dcs_position) or 0, *known])
-    return max(0, latest - reached(m)) if latest and reached(m) else None
+    return max(0, latest - m.reached) if latest and m.reached else None
 
 
 def standing(m: MemberFacts, c: Cluster) -> tuple[float, int, int, bool]:
     """Patroni prefers the most WAL, then the higher priority. Replicas that keep up would tie."""
     lag = m.get(lambda m: missing_wal(m, c) if c.leaders and m.replication == "streaming" else None)
-    position = inf if lag is not None and lag <= IN_FLIGHT_BYTES else reached(m)
-    return -position, -(m.get(Facts.priority) or 1), -reached(m), has_full_disk(m)
+    position = inf if lag is not None and lag <= IN_FLIGHT_BYTES else m.reached
+    return -position, -(m.get(Facts.priority) or 1), -m.reached, m.has_full_disk
+
+
+def may_keep_lock(m: MemberFacts) -> bool:
+    """A leader that is shutting down or hangs may keep its lock."""
+    return m.postgres and not m.sql and (m.postmaster == "stopping" or "timeout" in m.sql_error)
 
 
 def failover_of(c: Cluster) -> Failover:
@@ -138,18 +126,7 @@ def failover_of(c: Cluster) -> Failover:
         obstacles.get(m.name) == "unknown" or (not m.is_examined and not is_gone(m, c))
         for m in others
     )
-    # A leader that is shutting down or hangs may keep its lock.
-    is_held = any(
-        m.get(
-            lambda m: (
-                m.postgres
-                and not m.sql
-                and (m.postmaster == "stopping" or "timeout" in m.sql_error)
-            )
-        )
-        for m in c.lock_holder
-    )
-    if is_held or c.promoted or c.where(lambda m: m.gaps):
+    if any(m.get(may_keep_lock) for m in c.lock_holder) or c.promoted or c.with_gaps:
         return Failover(blocker, [], obstacles, None, None, False, bool(blocker))
     loss = best.get(lambda m: missing_wal(m, c)) if best else None
     is_known = bool(blocker or candidates) or not is_open

@@ -6,11 +6,12 @@ The words are a parameter, so that the first site can have the same lines in Fre
 from __future__ import annotations
 
 import textwrap
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
 from reprise_patroni.diagnosis.consumers import troubled
-from reprise_patroni.diagnosis.outlook import failover_of, has_full_disk, write_obstacle, writers
+from reprise_patroni.diagnosis.outlook import failover_of, write_obstacle, writers
 from reprise_patroni.facts import Facts
 from reprise_patroni.postgres.wal import SEGMENT_BYTES
 
@@ -90,7 +91,7 @@ class Row(NamedTuple):
     lag: int | None
 
 
-def size(count: int, words: Words) -> str:
+def size(count: int, words: Words = ENGLISH) -> str:
     units = words["units"].split(",")
     power = min(max(0, count.bit_length() - 4) // 10, len(units) - 1)
     return f"{count >> 10 * power} {units[power]}"
@@ -100,7 +101,15 @@ def listed(members: list[MemberFacts]) -> str:
     return ", ".join(m.name for m in members)
 
 
-def about_writes(c: Cluster, words: Words) -> str:
+def hosts_by_text(pairs: Iterable[tuple[str, str]]) -> dict[str, str]:
+    """For each text, the hosts that are paired with it."""
+    hosts: dict[str, list[str]] = {}
+    for host, text in pairs:
+        hosts.setdefault(text, []).append(host)
+    return {text: ", ".join(names) for text, names in hosts.items()}
+
+
+def about_writes(c: Cluster, words: Words = ENGLISH) -> str:
     accepting = writers(c)
     obstacles = {m.name: key for m in c.primaries if (key := write_obstacle(m))}
     holder = "" if c.lock_holder else max(c.holders, default="")
@@ -128,23 +137,17 @@ def about_writes(c: Cluster, words: Words) -> str:
     return " ".join(sentences + ([words["lock"].format(holder)] if holder else []))
 
 
-def about_failover(c: Cluster, words: Words) -> str:
+def about_failover(c: Cluster, words: Words = ENGLISH) -> str:
     failover = failover_of(c)
     if not failover.is_known:
         return words["undecided"]
     if failover.candidates and not failover.blocker:
-        full = listed([m for m in failover.candidates if has_full_disk(m)])
-        key, named = (
-            ("risky", full)
-            if full
-            else ("allowed" if c.is_leaderless else "possible", failover.candidates[0].name)
-        )
-        sentences = [words[key].format(named)]
+        full = listed([m for m in failover.candidates if m.has_full_disk])
+        key = "risky" if full else "allowed" if c.is_leaderless else "possible"
+        sentences = [words[key].format(full or failover.candidates[0].name)]
     else:
-        hosts: dict[str, list[str]] = {}
-        for host, key in failover.obstacles.items():
-            hosts.setdefault(key, []).append(host)
-        each = "; ".join(f"{', '.join(names)} {words[key]}" for key, names in hosts.items())
+        hosts = hosts_by_text(failover.obstacles.items())
+        each = "; ".join(f"{names} {words[key]}" for key, names in hosts.items())
         reason = words[failover.blocker] if failover.blocker else each or words["alone"]
         sentences = [words["impossible"].format(reason)]
         sentences += [words["forced"].format(failover.best.name)] if failover.best else []
@@ -152,9 +155,8 @@ def about_failover(c: Cluster, words: Words) -> str:
     if failover.is_lossless:
         sentences.append(words["lossless"])
     elif failover.loss:
-        sentences.append(
-            words["loses" if is_live else "loses-more"].format(size(failover.loss, words))
-        )
+        key = "loses" if is_live else "loses-more"
+        sentences.append(words[key].format(size(failover.loss, words)))
     elif failover.best:
         # Only the DCS tells whether replication is synchronous.
         is_unknown = failover.loss is None or (is_live and not c.dcs_readers)
@@ -166,26 +168,19 @@ def about_failover(c: Cluster, words: Words) -> str:
 def states_of(m: MemberFacts, c: Cluster) -> list[str]:
     if not m.is_examined:
         name = c.name_in_dcs(m)
-        is_fed = (
-            name
-            and not m.is_reached
-            and c.where(
-                lambda one: value_for(name, one.unflushed) and not value_for(name, one.sql_closed)
-            )
+        feeds = c.where(
+            lambda o: value_for(name, o.unflushed) and not value_for(name, o.sql_closed)
         )
-        return ["unexamined"] + ["streaming"] * bool(is_fed)
+        return ["unexamined"] + ["streaming"] * bool(name and feeds and not m.is_reached)
     if not m.sql:
         return ["no-sql" if m.postgres else "down"]
     if m.is_primary:
-        return [
-            {"": "accepts", "no-space": "may-refuse", "unknown": "may-refuse"}.get(
-                write_obstacle(m), "refuses"
-            )
-        ]
+        states = {"": "accepts", "no-space": "may-refuse", "unknown": "may-refuse"}
+        return [states.get(write_obstacle(m), "refuses")]
     streams = m.replication == "streaming"
     source = "streaming" if streams else "archive" if m.follows_archive else "idle"
     is_stalled = m.get(Facts.replay_stalled) or c.where(
-        lambda other: m.member_name in other.stalled_standbys
+        lambda o: m.member_name in o.stalled_standbys
     )
     return ["stalled" if is_stalled else source] + (["delayed"] if m.apply_delay else [])
 
@@ -201,41 +196,31 @@ def lag_of(m: MemberFacts, c: Cluster) -> int | None:
     # Its files only tell where its last record starts, which may be a segment before that ends.
     if not m.sql and (not c.leaders or latest - m.position < SEGMENT_BYTES):
         return None
-    is_comparable = (
-        latest and m.position and m.identifier == c.initialize and not c.where(lambda m: m.gaps)
-    )
+    is_comparable = latest and m.position and m.identifier == c.initialize and not c.with_gaps
     return max(0, latest - max(m.position, m.replayed if m.sql else 0)) if is_comparable else None
 
 
+def role_of(m: MemberFacts, c: Cluster) -> str:
+    is_synchronous = any(c.name_in_dcs(m) in names[1:] for names in c.from_dcs(Facts.synchronous))
+    if not m.is_reached:
+        return "synchronous" * is_synchronous
+    if m.is_primary or not m.sql:
+        return "primary" if m.is_primary else ""
+    if m.get(Facts.role) == "standby_leader":
+        return "standby-leader"
+    return "synchronous" if is_synchronous else "replica"
+
+
 def rows_of(c: Cluster) -> list[Row]:
-    def role(m: MemberFacts) -> str:
-        is_synchronous = any(
-            c.name_in_dcs(m) in names[1:] for names in c.from_dcs(Facts.synchronous)
-        )
-        if not m.is_reached:
-            return "synchronous" * is_synchronous
-        if m.is_primary or not m.sql:
-            return "primary" if m.is_primary else ""
-        if m.get(Facts.role) == "standby_leader":
-            return "standby-leader"
-        return "synchronous" if is_synchronous else "replica"
+    def row(m: MemberFacts) -> Row:
+        role, lag = m.get(lambda m: role_of(m, c)) or "", m.get(lambda m: lag_of(m, c))
+        states = (m.get(lambda m: states_of(m, c)) or ["unknown"]) + ["no-space"] * m.has_full_disk
+        return Row(m.name, role, states, m.get(Facts.timeline) or None, lag)
 
-    def states(m: MemberFacts) -> list[str]:
-        return (m.get(lambda m: states_of(m, c)) or ["unknown"]) + ["no-space"] * has_full_disk(m)
-
-    return [
-        Row(
-            m.name,
-            m.get(role) or "",
-            states(m),
-            m.get(Facts.timeline) or None,
-            m.get(lambda m: lag_of(m, c)),
-        )
-        for m in c.members
-    ]
+    return [row(m) for m in c.members]
 
 
-def table(c: Cluster, words: Words) -> list[str]:
+def table(c: Cluster, words: Words = ENGLISH) -> list[str]:
     lines = [words["columns"].split(",")]
     for row in rows_of(c):
         lag = "-" if row.lag is None else size(row.lag, words)
@@ -256,10 +241,12 @@ def wrapped(text: str, indent: str = "") -> list[str]:
     )
 
 
+def paragraph(heading: str, texts: Iterable[str]) -> list[str]:
+    """Nothing if there are no texts."""
+    lines = [line for text in texts for line in wrapped(text, "  ")]
+    return [heading, *lines] if lines else []
+
+
 def overview(c: Cluster, words: Words) -> list[str]:
-    return [
-        *wrapped(about_writes(c, words)),
-        *wrapped(about_failover(c, words)),
-        "",
-        *table(c, words),
-    ]
+    lines = wrapped(about_writes(c, words)) + wrapped(about_failover(c, words))
+    return [*lines, "", *table(c, words)]

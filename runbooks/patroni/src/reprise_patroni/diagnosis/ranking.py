@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
-from reprise_patroni.diagnosis.outlook import is_asynchronous, reached
-from reprise_patroni.diagnosis.overview import ENGLISH, listed, size
+from reprise_patroni.diagnosis.overview import listed, size
 from reprise_patroni.facts import Facts
 from reprise_patroni.postgres.wal import SEGMENT_BYTES
 
@@ -17,7 +16,7 @@ def is_behind_dcs(m: MemberFacts) -> bool:
     """A leader has published more than it has. Its last record may reach to the end of a segment."""
     is_switched = m.dcs_position % SEGMENT_BYTES <= SEGMENT_HEADER
     last_record = SEGMENT_BYTES if is_switched else LONGEST_RECORD
-    return m.timeline < m.dcs_timeline or m.dcs_position > reached(m) + last_record
+    return m.timeline < m.dcs_timeline or m.dcs_position > m.reached + last_record
 
 
 class Ranking:
@@ -29,7 +28,7 @@ class Ranking:
             readable, key=lambda m: (-m.timeline, -m.position, not m.get(Facts.was_primary))
         )
         self.complete = [m for m in self.order if not self.losses(m) and not m.get(is_behind_dcs)]
-        self.complete.sort(key=lambda m: bool(m.get(lambda m: m.nofailover or is_asynchronous(m))))
+        self.complete.sort(key=lambda m: bool(m.get(lambda m: m.nofailover or m.is_asynchronous)))
 
     def losses(self, leader: MemberFacts) -> dict[MemberFacts, int | None]:
         """The bytes of each member's WAL that this leader would lack. None: unknown."""
@@ -43,7 +42,7 @@ class Ranking:
             return f"it has all the history, up to timeline {m.timeline}"
         losses = self.losses(m)
         lost = [
-            f"{one.commits_in(n) or 'about ' + size(n, ENGLISH)} of {one.name}'s WAL"
+            f"{one.commits_in(n) or 'about ' + size(n)} of {one.name}'s WAL"
             for one, n in losses.items()
             if n
         ]
@@ -64,15 +63,11 @@ class Ranking:
 
     def rivals_of(self, first: MemberFacts) -> list[MemberFacts]:
         """The running members that could lead without all the history."""
-        return self.c.where(
-            lambda m: (
-                m is not first
-                and m not in self.complete
-                and (
-                    m in self.c.primaries or (not m.is_stopped and not self.c.initialize.isdigit())
-                )
-            )
+        c = self.c
+        may_lead = c.where(
+            lambda m: m in c.primaries or not (m.is_stopped or c.initialize.isdigit())
         )
+        return [m for m in may_lead if m is not first and m not in self.complete]
 
     def _start_order(self, first: MemberFacts, stopped: list[MemberFacts]) -> str:
         rest = listed([m for m in stopped if m is not first])

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections import Counter
 
-from reprise_patroni.diagnosis.cluster import Cluster
+from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
 from reprise_patroni.diagnosis.consumers import KINDS, is_about_member
-from reprise_patroni.diagnosis.overview import wrapped
+from reprise_patroni.diagnosis.overview import hosts_by_text, paragraph
 from reprise_patroni.events import HOUR, Event, read_events
 from reprise_patroni.facts import CLIENTS, Facts
 
@@ -61,16 +61,23 @@ def recent_events(c: Cluster) -> list[tuple[str, Event]]:
 
 
 def are_clients_troubled(c: Cluster) -> bool:
-    return bool(
-        c.where(Facts.short_waits)
-        or c.where(
-            lambda m: any(e.lately and not is_about_member(e, c) for e in m.happened(*OF_CLIENTS))
-        )
-    )
+    def has_errors(m: MemberFacts) -> bool:
+        return any(e.lately and not is_about_member(e, c) for e in m.happened(*OF_CLIENTS))
+
+    return bool(c.where(Facts.short_waits) or c.where(has_errors))
+
+
+def side_notes(c: Cluster, said: str) -> list[str]:
+    """Messages in `said` are left out."""
+    return [
+        *paragraph("Clients (the last hour's commonest errors)", about_clients(c, said)),
+        *paragraph("In the last hour (latest first)", last_hour(c, said)),
+        *paragraph("Also seen", remarks(c, said)),
+    ]
 
 
 def about_clients(c: Cluster, said: str) -> list[str]:
-    """Who blocks whom, and the commonest errors. Messages in `said` are left out."""
+    """Who blocks whom, and the commonest errors."""
     texts = [f"{m.name}: {text}" for m in c.members for text in m.get(Facts.short_waits) or ()]
     errors = [
         (host, e)
@@ -80,8 +87,7 @@ def about_clients(c: Cluster, said: str) -> list[str]:
     for host, e in sorted(errors, key=lambda pair: (-pair[1].lately, -pair[1].times))[:MOST]:
         times = "once" if e.times == 1 else f"{e.times} times, last"
         texts.append(f"{host}: {e.detail} ({times} {ago(e.age)})")
-    lines = [line for text in texts for line in wrapped(text, "  ")]
-    return ["Clients (the last hour's commonest errors)", *lines] if lines else []
+    return texts
 
 
 def last_hour(c: Cluster, said: str) -> list[str]:
@@ -104,21 +110,12 @@ def last_hour(c: Cluster, said: str) -> list[str]:
         hosts = ", ".join(host + f" ({n} times)" * (n > 1) for host, n in counts.items())
         text = PHRASES.get(latest.kind, "logged on {}").format(hosts)
         dated.append((latest.age, ": ".join(filter(None, [text, latest.detail]))))
-    dated.sort(key=lambda pair: pair[0])
-    lines = [line for age, text in dated for line in wrapped(f"{ago(age)}, {text}", "  ")]
-    return ["In the last hour (latest first)", *lines] if lines else []
+    return [f"{ago(age)}, {text}" for age, text in sorted(dated, key=lambda pair: pair[0])]
 
 
 def remarks(c: Cluster, said: str) -> list[str]:
-    hosts: dict[str, list[str]] = {}
+    pairs = []
     for m in c.where(lambda m: not m.lacks(CLIENTS)):
         closed = [f"database {name} is read-only" for name in m.read_only_databases]
-        for text in (*m.remarks, *m.limits_reached, *closed):
-            if text not in said:
-                hosts.setdefault(text, []).append(m.name)
-    lines = [
-        line
-        for text in list(hosts)[:MOST]
-        for line in wrapped(f"{', '.join(hosts[text])}: {text}", "  ")
-    ]
-    return ["Also seen", *lines] if lines else []
+        pairs += [(m.name, t) for t in (*m.remarks, *m.limits_reached, *closed) if t not in said]
+    return [f"{hosts}: {text}" for text, hosts in hosts_by_text(pairs).items()][:MOST]

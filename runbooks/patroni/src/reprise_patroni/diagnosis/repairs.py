@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
-from reprise_patroni.diagnosis.outlook import is_asynchronous
 from reprise_patroni.diagnosis.ranking import Ranking
 from reprise_patroni.diagnosis.rules import Finding
 from reprise_patroni.facts import Facts
@@ -64,10 +63,8 @@ def spare_delayed_replicas(c: Cluster, repairs: Repairs) -> None:
 
 def require_every_write(leader: MemberFacts, c: Cluster) -> None:
     """Of the hosts that have answered."""
-    is_current = leader.timeline >= leader.dcs_timeline and c.initialize in (
-        leader.identifier,
-        "uninitialized",
-    )
+    is_late = leader.timeline < leader.dcs_timeline
+    is_current = not is_late and c.initialize in (leader.identifier, "uninitialized")
     require(is_current, f"the DCS knows of a history that {leader.name} lacks")
     for m in c.members:
         if m is not leader and m.is_reached and m.replication != "streaming":
@@ -90,13 +87,8 @@ def first_to_start(c: Cluster) -> MemberFacts:
         is_recent = m.was_primary or m.dcs_position - m.position <= m.maximum_lag
         # A replica's last record may not be the leader's last.
         is_confirmed = c.where(Facts.was_primary) or m.position >= m.dcs_position
-        if (
-            m.is_stopped
-            and is_recent
-            and is_confirmed
-            and not m.nofailover
-            and not is_asynchronous(m)
-        ):
+        may_lead = m.is_stopped and is_recent and is_confirmed
+        if may_lead and not m.nofailover and not m.is_asynchronous:
             for other in c.members:
                 require(other is m or not other.is_primary, f"{other.name} still runs as a primary")
             for other in Ranking(c).rivals_of(m):

@@ -11,14 +11,15 @@ import sys
 from reprise_patroni.diagnosis.causes import diagnose, verdict_on
 from reprise_patroni.diagnosis.cluster import Cluster, cluster_of_run
 from reprise_patroni.diagnosis.outlook import failover_of, writers
-from reprise_patroni.diagnosis.overview import ENGLISH, overview, rows_of, wrapped
-from reprise_patroni.diagnosis.recent import (
-    about_clients,
-    are_clients_troubled,
-    last_hour,
-    recent_events,
-    remarks,
+from reprise_patroni.diagnosis.overview import (
+    ENGLISH,
+    hosts_by_text,
+    overview,
+    paragraph,
+    rows_of,
+    wrapped,
 )
+from reprise_patroni.diagnosis.recent import are_clients_troubled, recent_events, side_notes
 from reprise_patroni.diagnosis.repairs import DESCRIPTIONS, repairs_or_reason
 from reprise_patroni.diagnosis.room import shortage
 from reprise_patroni.diagnosis.rules import Finding
@@ -51,11 +52,8 @@ def rank(finding: Finding) -> int:
 
 
 def describe(finding: Finding) -> list[str]:
-    hosts: dict[str, list[str]] = {}
-    for host, text in finding.evidence.items():
-        hosts.setdefault(text, []).append(host)
-    texts = [*(f"{', '.join(h)}: {text}" for text, h in hosts.items()), "Remedy: " + finding.remedy]
-    return [finding.cause, *(line for text in texts for line in wrapped(text, "  "))]
+    texts = [f"{hosts}: {text}" for text, hosts in hosts_by_text(finding.evidence.items()).items()]
+    return paragraph(finding.cause, [*texts, "Remedy: " + finding.remedy])
 
 
 def as_json(
@@ -103,12 +101,12 @@ def outputs_of(cluster: Cluster) -> dict[str, str]:
     offer = f"changes nothing: {refusal}" if refusal else f"can {proposal}"
     last = wrapped(f"patroni/repair {offer}.") if repairs or refusal else []
     said = " ".join(text for finding in findings for text in finding.evidence.values())
-    clients, is_healthy = about_clients(cluster, said), own[0].cause == "healthy"
+    is_healthy = own[0].cause == "healthy"
     but = ", but some clients fail or wait" * bool(lines or are_clients_troubled(cluster))
     parts = [
         overview(cluster, ENGLISH),
         [f"The cluster is healthy{but}."] * is_healthy + lines,
-        clients + last_hour(cluster, said) + remarks(cluster, said) + [UNEXAMINED],
+        side_notes(cluster, said) + [UNEXAMINED],
         last,
     ]
     document = as_json(cluster, ranked, [] if refusal else repairs, refusal)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
-from reprise_patroni.diagnosis.overview import ENGLISH, size
+from reprise_patroni.diagnosis.overview import size
 from reprise_patroni.facts import Facts
 from reprise_patroni.postgres.places import RESERVE
 
@@ -24,5 +24,5 @@ def shortage(m: MemberFacts, c: Cluster) -> str:
             needs[row[1]] += sizes[row[0]]
             need, free = needs[row[1]] + RESERVE, int(row[2])
             if need > free:
-                return f"a clone needs {size(need, ENGLISH)} on {m.name}, which has {size(free, ENGLISH)} free"
+                return f"a clone needs {size(need)} on {m.name}, which has {size(free)} free"
     return ""

@@ -28,6 +28,11 @@ class Finding:
     is_warning: bool = False
 
 
+def clauses(*texts: str | None) -> str:
+    """One piece of evidence, from those that are not empty."""
+    return "; ".join(filter(None, texts))
+
+
 class Rules:
     def __init__(self, *parts: Rules) -> None:
         # Each with its finding, but for the evidence.

@@ -11,12 +11,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, cluster_of_run
-from reprise_patroni.diagnosis.outlook import (
-    failover_of,
-    has_full_disk,
-    promotion_obstacle,
-    writers,
-)
+from reprise_patroni.diagnosis.outlook import failover_of, promotion_obstacle, writers
 from reprise_patroni.diagnosis.overview import ENGLISH, about_failover, about_writes, rows_of
 from reprise_patroni.facts import Facts
 
@@ -58,21 +53,21 @@ def has_lost_heir(c: Cluster, due: list[MemberFacts], before: list[str]) -> bool
 
 def troubles(c: Cluster, due: list[MemberFacts], before: list[str]) -> Iterator[Trouble]:
     if len(writers(c)) > 1:
-        yield Trouble("split", "", about_writes(c, ENGLISH))
+        yield Trouble("split", "", about_writes(c))
     if lacks_writer(c, before):
-        yield Trouble("commits", "commits", about_writes(c, ENGLISH))
+        yield Trouble("commits", "commits", about_writes(c))
     if not c.dcs_readers:
         yield Trouble("DCS", "DCS", "The DCS can't be read.")
     if c.is_paused:
         yield Trouble("pause", "failover", "Patroni is PAUSED.")
     elif c.dcs_readers and has_lost_heir(c, due, before):
-        yield Trouble("failover", "failover", about_failover(c, ENGLISH))
+        yield Trouble("failover", "failover", about_failover(c))
     # A restore leaves check_timeline on to keep a lost replica from being promoted.
     for name in sorted(c.temporary.keys() - {"pause", "check_timeline"}):
         yield Trouble(f"changed:{name}", name, f"{name} is still set.")
     for m, row in zip(c.members, rows_of(c)):
         name, text = c.name_in_dcs(m) or m.name, f"{m.name}: {ENGLISH[row.states[0]]}."
-        if m in due and has_full_disk(m):
+        if m in due and m.has_full_disk:
             yield Trouble(f"disk:{m.name}", name, f"{m.name}: {ENGLISH['no-space']}.")
         if m in due and SOUND_STATES.isdisjoint(row.states):
             yield Trouble(f"member:{m.name}", name, text)

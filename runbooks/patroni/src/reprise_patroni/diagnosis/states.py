@@ -9,7 +9,7 @@ from collections.abc import Callable
 from functools import wraps
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
-from reprise_patroni.diagnosis.rules import Finding, Rule, Rules
+from reprise_patroni.diagnosis.rules import Finding, Rule, Rules, clauses
 from reprise_patroni.facts import Facts
 
 STATES = Rules()
@@ -83,12 +83,8 @@ def paused(m: MemberFacts, c: Cluster) -> object:
 
 @rule("Create the container.")
 def container_missing(m: MemberFacts, c: Cluster) -> object:
-    return (
-        c.is_blank
-        and c.all(lambda m: m.docker)
-        and m.container == "absent"
-        and "there is no container"
-    )
+    is_expected = c.is_blank and c.all(lambda m: m.docker)
+    return is_expected and m.container == "absent" and "there is no container"
 
 
 @rule(
@@ -143,12 +139,8 @@ def serves_without_postgres(m: MemberFacts, c: Cluster) -> object:
 
 @unknown
 def streams_without_leader(m: MemberFacts, c: Cluster) -> object:
-    return (
-        c.lacks_leader
-        and not c.lock_holder
-        and m.replication == "streaming"
-        and "it streams, but the inventory has no leader"
-    )
+    streams = c.lacks_leader and not c.lock_holder and m.replication == "streaming"
+    return streams and "it streams, but the inventory has no leader"
 
 
 @rule("List the members of one cluster only, or fix `scope` and `namespace`.", cause="unknown")
@@ -169,9 +161,7 @@ def standby_without_source(m: MemberFacts, c: Cluster) -> object:
     is_idle = m.leads and m.role == "standby_leader" and m.replication != "streaming"
     is_idle = is_idle and not m.follows_archive and not m.awaits_delay
     error = m.logged("primary server|WAL stream|timeline|system identifier")
-    return is_idle and "; ".join(
-        filter(None, ["the standby leader does not stream from its source", error])
-    )
+    return is_idle and clauses("the standby leader does not stream from its source", error)
 
 
 @rule("None needed.")
@@ -205,12 +195,8 @@ def data_unreadable(m: MemberFacts, c: Cluster) -> object:
 @rule("Keep the empty members stopped until this one leads: they could create a new database.")
 def database_unknown_to_dcs(m: MemberFacts, c: Cluster) -> object:
     is_at_risk = not c.initialize.isdigit() and c.where(lambda m: m.data != "database")
-    return (
-        c.lacks_leader
-        and is_at_risk
-        and m in c.databases
-        and "the DCS does not confirm its database"
-    )
+    is_affected = c.lacks_leader and is_at_risk and m in c.databases
+    return is_affected and "the DCS does not confirm its database"
 
 
 @rule("Decide which database is the real one, and move the others aside.")

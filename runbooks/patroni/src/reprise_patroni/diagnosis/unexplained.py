@@ -35,9 +35,8 @@ def postgres_state(m: MemberFacts) -> str:
     if m.postmaster_halted:
         return "its postmaster is suspended by a signal"
     work = [title for title in m.processes if title.startswith("startup")]
-    return ", ".join(
-        [{"ready": "running", "": "has a process"}.get(m.postmaster, m.postmaster), *work]
-    )
+    state = {"ready": "running", "": "has a process"}.get(m.postmaster, m.postmaster)
+    return ", ".join([state, *work])
 
 
 def observations(m: MemberFacts, c: Cluster) -> list[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
-from reprise_patroni.diagnosis.overview import ENGLISH, size
+from reprise_patroni.diagnosis.overview import size
 from reprise_patroni.diagnosis.recent import ago
 from reprise_patroni.diagnosis.room import sizes_of
 from reprise_patroni.diagnosis.rules import Rules
@@ -24,11 +24,8 @@ def shutting_down(m: MemberFacts, c: Cluster) -> object:
     if m.postmaster != "stopping":
         return False
     # The senders of physical standbys, and an idle archiver, stay until the end.
-    others = [
-        title
-        for title in m.processes
-        if not re.search(r"^walsender \S+ \S+ streaming|^archiver( last was|$)", title)
-    ]
+    staying = re.compile(r"walsender \S+ \S+ streaming|archiver( last was|$)")
+    others = [title for title in m.processes if not staying.match(title)]
     left = "; ".join(others or m.processes)
     return "PostgreSQL is shutting down" + f", and waits for: {left}" * bool(left)
 
@@ -47,7 +44,7 @@ def clone_in_progress(m: MemberFacts, c: Cluster) -> object:
     if m.state != "creating replica" or m.logged("pg_basebackup: error|Error creating replica"):
         return False
     sources = [one for one in c.leaders if one.get(Facts.sizes)]
-    amounts = [size(sum(sizes_of(one).values()), ENGLISH) for one in [m, *sources[:1]]]
+    amounts = [size(sum(sizes_of(one).values())) for one in [m, *sources[:1]]]
     text = "Patroni is cloning it, and has copied " + " of about ".join(amounts)
     address = (m.get(Facts.sql_address) or "").rpartition(":")[0]
     for source in c.where(Facts.clones):

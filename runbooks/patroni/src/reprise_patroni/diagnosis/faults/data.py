@@ -92,12 +92,7 @@ def timeline_forked(m: MemberFacts, c: Cluster) -> object:
         "is not (a child of|in) this server's history|forked off|is behind recovery timeline"
         "|does not contain minimum recovery point"
     )
-    return (
-        not m.serves
-        and not c.where(lambda m: m.gaps)
-        and not m.get(lambda m: diverged(m, c))
-        and error
-    )
+    return not m.serves and not c.with_gaps and not m.get(lambda m: diverged(m, c)) and error
 
 
 @rule(
@@ -111,11 +106,8 @@ def wal_damaged(m: MemberFacts, c: Cluster) -> object:
 @rule("Start the former leader. `patronictl failover` would lose the missing writes.")
 def too_far_behind(m: MemberFacts, c: Cluster) -> object:
     refuses = c.is_leaderless and m.logged("exceeds maximum replication lag")
-    amount = (
-        f"about {m.dcs_position - m.position:,} bytes"
-        if 0 < m.position < m.dcs_position
-        else "too much"
-    )
+    is_known = 0 < m.position < m.dcs_position
+    amount = f"about {m.dcs_position - m.position:,} bytes" if is_known else "too much"
     return refuses and f"it lacks {amount} of the last leader's WAL, and won't be promoted"
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
-from reprise_patroni.diagnosis.rules import Rules
+from reprise_patroni.diagnosis.rules import Rule, Rules
 from reprise_patroni.diagnosis.states import RESUME
 from reprise_patroni.facts import Facts
 
@@ -15,20 +15,33 @@ rule = RULES.add
 ERRORS = {
     # Patroni itself can't start, which says nothing about the DCS.
     "patroni": "psycopg",
-    "driver": "Can not find suitable configuration|No module named",
-    "api": "/v2.*404",
-    "login": r"(?i)authentication failed|(?<!] )permission ?denied|user name is empty|ACL not found"
-    "|password not set",
-    "tls": "SSL|(?i:certificate)",
-    "network": r"^$|(?i:refused|timed? ?out|no route|unreachable|no answer|not responding|no leader"
-    r"|deadline|getaddrinfo|resolve|no more machines|unavailable)",
+    "dcs-driver-missing": "Can not find suitable configuration|No module named",
+    "dcs-wrong-api": "/v2.*404",
+    "dcs-login-refused": r"(?i)authentication failed|(?<!] )permission ?denied|user name is empty"
+    "|ACL not found|password not set",
+    "dcs-tls": "SSL|(?i:certificate)",
+    "dcs-unreachable": r"^$|(?i:refused|timed? ?out|no route|unreachable|no answer|not responding"
+    r"|no leader|deadline|getaddrinfo|resolve|no more machines|unavailable)",
+    "dcs-error": "",
+}
+REMEDIES = {
+    "dcs-wrong-api": "Rename the section `etcd` to `etcd3`, and restart Patroni. "
+    "This etcd does not serve API v2.",
+    "dcs-login-refused": "Fix the DCS's user and password in Patroni's configuration, "
+    "or that user's permissions.",
+    "dcs-tls": "Check `protocol`, `cacert`, `cert` and `key` in the DCS's section, "
+    "and the certificates' dates.",
+    "dcs-driver-missing": "Check the name of the DCS's section, "
+    "and install its client, as with `patroni[etcd3]`.",
+    "dcs-error": "Run `patronictl list` there, and check the DCS's section, "
+    "above all `protocol` and the port.",
 }
 
 
-def failure(m: MemberFacts, kind: str) -> object:
-    found = next((name for name, text in ERRORS.items() if re.search(text, m.dcs_error)), "other")
+def failure(m: MemberFacts, cause: str) -> object:
+    found = next(name for name, text in ERRORS.items() if re.search(text, m.dcs_error))
     text = ": ".join(filter(None, ["the DCS can't be read from here", m.dcs_error]))
-    return m.scope and not m.dcs_read and found == kind and text
+    return m.scope and not m.dcs_read and found == cause and text
 
 
 @rule(
@@ -36,37 +49,16 @@ def failure(m: MemberFacts, kind: str) -> object:
     "members: they recover by themselves. Raft needs Patroni to run on a majority of its nodes."
 )
 def dcs_unreachable(m: MemberFacts, c: Cluster) -> object:
-    text, nodes = failure(m, "network"), ", ".join(m.get(Facts.dcs_closed) or ())
+    text, nodes = failure(m, "dcs-unreachable"), ", ".join(m.get(Facts.dcs_closed) or ())
     return text and f"{text}" + f"; etcd at {nodes}" * bool(nodes)
 
 
-@rule("Rename the section `etcd` to `etcd3`, and restart Patroni. This etcd does not serve API v2.")
-def dcs_wrong_api(m: MemberFacts, c: Cluster) -> object:
-    return failure(m, "api")
+def failure_rule(cause: str) -> Rule:
+    return lambda m, c: failure(m, cause)
 
 
-@rule("Fix the DCS's user and password in Patroni's configuration, or that user's permissions.")
-def dcs_login_refused(m: MemberFacts, c: Cluster) -> object:
-    return failure(m, "login")
-
-
-@rule(
-    "Check `protocol`, `cacert`, `cert` and `key` in the DCS's section, and the certificates' dates."
-)
-def dcs_tls(m: MemberFacts, c: Cluster) -> object:
-    return failure(m, "tls")
-
-
-@rule("Check the name of the DCS's section, and install its client, as with `patroni[etcd3]`.")
-def dcs_driver_missing(m: MemberFacts, c: Cluster) -> object:
-    return failure(m, "driver")
-
-
-@rule(
-    "Run `patronictl list` there, and check the DCS's section, above all `protocol` and the port."
-)
-def dcs_error(m: MemberFacts, c: Cluster) -> object:
-    return failure(m, "other")
+for cause, remedy in REMEDIES.items():
+    rule(remedy, cause)(failure_rule(cause))
 
 
 @rule(

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts
-from reprise_patroni.diagnosis.outlook import has_full_disk
 from reprise_patroni.diagnosis.rules import Rules
 from reprise_patroni.diagnosis.states import CHOWN, ownership
 
@@ -60,14 +59,11 @@ def data_permissions(m: MemberFacts, c: Cluster) -> object:
 
 @rule("Fix the setting in Patroni's configuration or postgresql.auto.conf, or install the library.")
 def bad_parameter(m: MemberFacts, c: Cluster) -> object:
-    return (
-        not m.serves
-        and m.state != "running"
-        and m.logged(
-            "FATAL.*(could not (access file|load library)|contains errors|invalid value for parameter"
-            '|(requires|cannot be enabled when|cannot be summarized when) "?wal_level)'
-        )
+    error = m.logged(
+        "FATAL.*(could not (access file|load library)|contains errors|invalid value for parameter"
+        '|(requires|cannot be enabled when|cannot be summarized when) "?wal_level)'
     )
+    return not m.serves and m.state != "running" and error
 
 
 @rule(
@@ -81,6 +77,6 @@ def invalid_settings(m: MemberFacts, c: Cluster) -> object:
 @rule("Enlarge the volume, or remove files that are not PostgreSQL's. Never delete from pg_wal.")
 def disk_full(m: MemberFacts, c: Cluster) -> object:
     text = f"the data or WAL volume is {m.disk_percent}% full, with {m.disk_free:,} bytes free"
-    if m.disk_percent >= FULL_PERCENT or has_full_disk(m):
+    if m.disk_percent >= FULL_PERCENT or m.has_full_disk:
         return text
     return not m.serves and m.logged("No space left on device$|Disk quota exceeded")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
-from reprise_patroni.diagnosis.rules import Rules
+from reprise_patroni.diagnosis.rules import Rules, clauses
 from reprise_patroni.diagnosis.states import OPEN_PORT
 from reprise_patroni.facts import Facts
 
@@ -26,12 +26,13 @@ def oldest_reader(m: MemberFacts) -> str:
 def replication_error(m: MemberFacts, pattern: str) -> object:
     """Only the latest attempt counts: an earlier obstacle may be gone."""
     line = m.logged("primary server|WAL stream|pg_basebackup: error")
-    return (
-        m.replication != "streaming"
-        and m.get(Facts.role) not in ("primary", "master")
-        and re.search(pattern, line)
-        and line
-    )
+    is_waiting = m.replication != "streaming" and m.get(Facts.role) not in ("primary", "master")
+    return is_waiting and re.search(pattern, line) and line
+
+
+def refusal(cause: str, pattern: str, remedy: str) -> None:
+    """An error with which the leader turns a replica away."""
+    rule(remedy, cause)(lambda m, c: replication_error(m, pattern))
 
 
 @rule(
@@ -55,48 +56,38 @@ def delayed_replica_stranded(m: MemberFacts, c: Cluster) -> object:
     return wal_removed(m, c) and m.apply_delay
 
 
-@rule(
-    "Add a `host replication` rule to `postgresql.pg_hba`. Do not reinit: a clone would fail too."
+refusal(
+    "no-replication-rule",
+    r"(no pg_hba.conf entry for|pg_hba.conf rejects) replication",
+    "Add a `host replication` rule to `postgresql.pg_hba`. Do not reinit: a clone would fail too.",
 )
-def no_replication_rule(m: MemberFacts, c: Cluster) -> object:
-    return replication_error(m, r"(no pg_hba.conf entry for|pg_hba.conf rejects) replication")
-
-
-@rule(
+refusal(
+    "replication-password",
+    "password authentication failed",
     "The role must exist, with the password of `postgresql.authentication.replication`. The leader's "
-    "log says what is wrong. Do not reinit."
+    "log says what is wrong. Do not reinit.",
 )
-def replication_password(m: MemberFacts, c: Cluster) -> object:
-    return replication_error(m, "password authentication failed")
-
-
-@rule("On the leader, create the replication role or give it LOGIN and REPLICATION. Do not reinit.")
-def replication_role(m: MemberFacts, c: Cluster) -> object:
-    return replication_error(
-        m, r"role \S+ (does not exist|is not permitted)|to start (walsender|WAL sender)"
-    )
-
-
-@rule("End the backups or subscriptions that use them, or raise `max_wal_senders` and restart.")
-def wal_senders_exhausted(m: MemberFacts, c: Cluster) -> object:
-    return replication_error(m, 'exceeds "?max_wal_senders')
-
-
-@rule(
+refusal(
+    "replication-role",
+    r"role \S+ (does not exist|is not permitted)|to start (walsender|WAL sender)",
+    "On the leader, create the replication role or give it LOGIN and REPLICATION. Do not reinit.",
+)
+refusal(
+    "wal-senders-exhausted",
+    'exceeds "?max_wal_senders',
+    "End the backups or subscriptions that use them, or raise `max_wal_senders` and restart.",
+)
+refusal(
+    "slot-missing",
+    r"replication slot \S+ does not exist|all replication slots are in use",
     "Patroni creates the slot unless `max_replication_slots` is used up or `use_slots` is off. "
-    "Read the leader's log. Do not reinit."
+    "Read the leader's log. Do not reinit.",
 )
-def slot_missing(m: MemberFacts, c: Cluster) -> object:
-    return replication_error(
-        m, r"replication slot \S+ does not exist|all replication slots are in use"
-    )
-
-
-@rule(
-    "Find the process in `pg_stat_replication` on the leader, and end it if it is not this member's."
+refusal(
+    "slot-in-use",
+    r"replication slot \S+ is active for PID",
+    "Find the process in `pg_stat_replication` on the leader, and end it if it is not this member's.",
 )
-def slot_in_use(m: MemberFacts, c: Cluster) -> object:
-    return replication_error(m, r"replication slot \S+ is active for PID")
 
 
 @rule("Fix what the message names. Patroni repeats the clone by itself.")
@@ -115,9 +106,7 @@ def leader_unreachable(m: MemberFacts, c: Cluster) -> object:
 
 @rule("Find out why it was paused, then run `SELECT pg_wal_replay_resume()` there.")
 def replay_paused(m: MemberFacts, c: Cluster) -> object:
-    return m.replay_paused and "; ".join(
-        filter(None, ["WAL replay is paused", m.get(Facts.wal_complaint)])
-    )
+    return m.replay_paused and clauses("WAL replay is paused", m.get(Facts.wal_complaint))
 
 
 @rule(
@@ -125,11 +114,9 @@ def replay_paused(m: MemberFacts, c: Cluster) -> object:
     "on it can hold up replay for `max_standby_streaming_delay`."
 )
 def replication_stalled(m: MemberFacts, c: Cluster) -> object:
-    if m.get(Facts.replay_stalled):
-        return (
-            f"it has WAL that it does not replay; the startup process waits for {m.replay_stalled}"
-            + oldest_reader(m)
-        )
+    if event := m.get(Facts.replay_stalled):
+        text = f"it has WAL that it does not replay; the startup process waits for {event}"
+        return text + oldest_reader(m)
     sources = c.where(lambda source: m.member_name in source.stalled_standbys)
     return sources and f"it is connected to {sources[0].name}, but confirms no new WAL"
 
@@ -178,11 +165,9 @@ def replication_lag(m: MemberFacts, c: Cluster) -> object:
 )
 def no_synchronous_standby(m: MemberFacts, c: Cluster) -> object:
     names = m.get(Facts.standby_names)
-    return (
-        (m.awaits_standby or m.commits_hang)
-        and "commits wait for a synchronous standby"
-        + f"; synchronous_standby_names is '{names}'" * bool(names)
-    )
+    setting = names and f"synchronous_standby_names is '{names}'"
+    is_waiting = m.awaits_standby or m.commits_hang
+    return is_waiting and clauses("commits wait for a synchronous standby", setting)
 
 
 @rule("Find out who set it and why, then reset it.", explains=False)
@@ -201,12 +186,9 @@ def read_only(m: MemberFacts, c: Cluster) -> object:
 def slot_retains_wal(m: MemberFacts, c: Cluster) -> object:
     # A delayed replica fetches no WAL after a restart, until it has replayed what it has.
     is_roomy = m.disk_percent < CROWDED_PERCENT
-    theirs = [
-        one.slot_name for one in c.members if is_roomy and (one.gaps or one.get(Facts.awaits_delay))
-    ]
-    return "; ".join(
-        slot for slot in m.slots if slot.split()[1:2] not in [[name] for name in theirs]
-    )
+    delayed = [one for one in c.members if is_roomy and (one.gaps or one.get(Facts.awaits_delay))]
+    theirs = [[one.slot_name] for one in delayed]
+    return "; ".join(slot for slot in m.slots if slot.split()[1:2] not in theirs)
 
 
 @rule(

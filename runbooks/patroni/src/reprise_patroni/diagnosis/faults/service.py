@@ -8,7 +8,7 @@ from reprise_patroni.diagnosis.cluster import Cluster, MemberFacts, value_for
 from reprise_patroni.diagnosis.outlook import failover_of
 from reprise_patroni.diagnosis.overview import ENGLISH
 from reprise_patroni.diagnosis.ranking import Ranking
-from reprise_patroni.diagnosis.rules import Rules
+from reprise_patroni.diagnosis.rules import Rules, clauses
 from reprise_patroni.diagnosis.states import OPEN_PORT, UNKNOWN
 from reprise_patroni.diagnosis.unexplained import decision
 from reprise_patroni.facts import Facts
@@ -50,21 +50,15 @@ def is_loopback(address: str) -> bool:
 
 @rule("Set `connect_address` to the address under which the other members reach this host.")
 def bad_connect_address(m: MemberFacts, c: Cluster) -> object:
-    others = [
-        a
-        for pair in c.each(lambda o: (o.rest_address, o.sql_address) * (o is not m))
-        for a in pair
-        if a
-    ]
+    pairs = c.each(lambda o: (o.rest_address, o.sql_address) * (o is not m))
+    others = [address for pair in pairs for address in pair if address]
     is_remote = not all(map(is_loopback, others))
     own = [address for address in (m.rest_address, m.sql_address) if address]
     wrong = [a for a in own if a in others or (is_remote and is_loopback(a))]
-    has_twin = (
-        wrong
-        and [o.member_name for o in c.members if o.get(Facts.scope) or o.gaps].count(m.member_name)
-        > 1
-    )
-    return wrong and not has_twin and f"it advertises {' and '.join(wrong)}"
+    if not wrong:
+        return False
+    names = [o.member_name for o in c.members if o.get(Facts.scope) or o.gaps]
+    return names.count(m.member_name) < 2 and f"it advertises {' and '.join(wrong)}"
 
 
 def cut_off(reasons: dict[str, str], what: str) -> object:
@@ -74,16 +68,10 @@ def cut_off(reasons: dict[str, str], what: str) -> object:
 
 @rule(OPEN_PORT + " Until then a switchover fails, and an election may promote the wrong member.")
 def rest_unreachable(m: MemberFacts, c: Cluster) -> object:
-    reasons = {
-        other.name: value_for(m.member_name, other.rest_closed)
-        for other in c.where(Facts.rest_closed)
-    }
+    reasons = {o.name: value_for(m.member_name, o.rest_closed) for o in c.where(Facts.rest_closed)}
     is_up = m.get(Facts.state) or (m.container == "running" and m.postgres)
-    return (
-        is_up
-        and not patroni_unresponsive(m, c)
-        and cut_off(reasons, f"its REST API at {m.rest_address}")
-    )
+    answers = is_up and not patroni_unresponsive(m, c)
+    return answers and cut_off(reasons, f"its REST API at {m.rest_address}")
 
 
 @rule(OPEN_PORT + " Until then they can't follow this member.", explains=False)
@@ -103,25 +91,14 @@ def patroni_unresponsive(m: MemberFacts, c: Cluster) -> object:
     is_filtered = "timed out" in value_for(m.member_name, m.rest_closed)
     # The API waits for PostgreSQL.
     may_wait = m.postgres and re.search("timeout|no answer", m.sql_error)
-    return (
-        is_silent
-        and not is_filtered
-        and not may_wait
-        and "Patroni runs, but its REST API does not answer"
-    )
+    is_stuck = is_silent and not is_filtered and not may_wait
+    return is_stuck and "Patroni runs, but its REST API does not answer"
 
 
 @rule("Fix any other cause on this member first, then start Patroni.")
 def patroni_stopped(m: MemberFacts, c: Cluster) -> object:
-    return m.is_stopped and "; ".join(
-        filter(
-            None,
-            [
-                "Patroni is not running",
-                m.get(lambda m: m.logged(r"CRITICAL|^[\w.]+(Error|Exception)")),
-            ],
-        )
-    )
+    error = m.get(lambda m: m.logged(r"CRITICAL|^[\w.]+(Error|Exception)"))
+    return m.is_stopped and clauses("Patroni is not running", error)
 
 
 @rule(
@@ -138,28 +115,16 @@ def sql_unreadable(m: MemberFacts, c: Cluster) -> object:
     is_named = m.get(Facts.connections_full) or superuser_login(m, c)
     is_open = (m.sql_error or not m.sql) and not is_named
     may_serve = m.get(lambda m: m.serves) is not False
-    return (
-        may_serve
-        and is_open
-        and m.postgres
-        and m.postmaster != "stopping"
-        and "it can't be checked by SQL"
-    )
+    runs = m.postgres and m.postmaster != "stopping"
+    return may_serve and is_open and runs and "it can't be checked by SQL"
 
 
 @rule("Remove the obstacle on at least one of them.", explains=False)
 def no_failover_candidate(m: MemberFacts, c: Cluster) -> object:
     failover = failover_of(c)
     obstacle = failover.obstacles.get(m.name, "nofailover")
-    is_reported = (
-        c.leaders
-        and failover.is_known
-        and not c.where(lambda m: m.gaps)
-        and not failover.candidates
-        and m.serves
-        and obstacle != "nofailover"
-    )
-    return is_reported and ENGLISH[obstacle]
+    has_no_heir = c.leaders and failover.is_known and not c.with_gaps and not failover.candidates
+    return has_no_heir and m.serves and obstacle != "nofailover" and ENGLISH[obstacle]
 
 
 @rule(
@@ -168,17 +133,10 @@ def no_failover_candidate(m: MemberFacts, c: Cluster) -> object:
     explains=False,
 )
 def no_leader(m: MemberFacts, c: Cluster) -> object:
-    if (
-        not c.is_leaderless
-        or m not in c.databases
-        or not c.all(lambda m: not (m.is_examined or m.gaps) or not m.is_primary)
-    ):
+    has_no_primary = c.all(lambda m: not (m.is_examined and m.is_primary))
+    if c.promoted or c.with_gaps or not (c.is_leaderless and has_no_primary and m in c.databases):
         return False
-    if c.promoted or c.where(lambda m: m.gaps):
-        return False
-    obstacle = (
-        []
-        if m.is_stopped
-        else [ENGLISH[failover_of(c).obstacles.get(m.name, "eligible")] + decision(m)]
-    )
-    return "; ".join([*obstacle, Ranking(c).about(m)])
+    if m.is_stopped:
+        return Ranking(c).about(m)
+    obstacle = ENGLISH[failover_of(c).obstacles.get(m.name, "eligible")]
+    return clauses(obstacle + decision(m), Ranking(c).about(m))
