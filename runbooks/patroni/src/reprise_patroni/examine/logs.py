@@ -7,7 +7,7 @@ import re
 import subprocess
 import time
 from collections.abc import Iterator
-from itertools import filterfalse
+from itertools import chain, filterfalse
 from pathlib import Path
 from typing import Optional
 
@@ -71,7 +71,7 @@ def dated_lines(path: Path, since: float, clock: Clock, fresh: float = 0) -> lis
         return []
     if status.st_mtime < since:
         return []
-    lines = list(from_csv(raw)) if path.suffix == ".csv" else plain_lines(raw)
+    lines = list(from_csv(raw) if path.suffix == ".csv" else chain(*map(from_json, raw)))
     current: list[Dated] = []
     latest = None
     for line in lines:
@@ -101,10 +101,6 @@ def lines_since(log: list[Dated], since: int) -> list[str]:
     return [line for at, line in log if at is None or at >= since]
 
 
-def plain_lines(lines: list[str]) -> list[str]:
-    return [plain for line in lines for plain in from_json(line)]
-
-
 def server_setting(name: str, settings: Json, environment: dict[str, str]) -> str:
     """From PostgreSQL's files, whether or not it runs. Empty if they can't be read."""
     directory = lookup(settings, "postgresql.config_dir") or lookup(settings, "postgresql.data_dir")
@@ -116,27 +112,20 @@ def server_setting(name: str, settings: Json, environment: dict[str, str]) -> st
 
 def postgres_logs(data: Path, settings: Json, environment: dict[str, str]) -> list[Path]:
     """The logging collector's files. The latest three, since a restart begins a new one."""
+
+    def latest(directory: Path, suffix: str | None = None) -> list[Path]:
+        prefix = server_setting("log_filename", settings, environment).partition("%")[0]
+        named = (f for f in directory.iterdir() if f.name.startswith(prefix.removesuffix(".log")))
+        files = [file for file in named if suffix in (None, file.suffix)]
+        return sorted(files, key=lambda file: file.stat().st_mtime)[-3:]
+
     with contextlib.suppress(OSError, IndexError):
         # A server that has stopped no longer lists them.
-        lines = (data / "current_logfiles").read_text().splitlines()
-        current = [data / line.partition(" ")[2] for line in lines][0]
-        stem = (
-            server_setting("log_filename", settings, environment)
-            .partition("%")[0]
-            .removesuffix(".log")
-        )
-        files = [
-            f
-            for f in current.parent.iterdir()
-            if f.name.startswith(stem) and f.suffix == current.suffix
-        ]
-        return sorted(files, key=lambda file: file.stat().st_mtime)[-3:]
+        current = data / (data / "current_logfiles").read_text().splitlines()[0].partition(" ")[2]
+        return latest(current.parent, current.suffix)
     with contextlib.suppress(OSError):
         if directory := server_setting("log_directory", settings, environment):
-            prefix = server_setting("log_filename", settings, environment).partition("%")[0]
-            stem = prefix.removesuffix(".log")
-            files = [file for file in (data / directory).iterdir() if file.name.startswith(stem)]
-            return sorted(files, key=lambda file: file.stat().st_mtime)[-3:]
+            return latest(data / directory)
     return []
 
 
@@ -166,14 +155,13 @@ def own_lines(lines: list[Dated], data: Path) -> list[Dated]:
 
 def may_quote_clients(line: str) -> bool:
     """Such a line may hold rows and passwords, and says nothing about the server."""
-    found = SEVERITY.search(line)
-    if (
-        not found
-        or TOOL.search(line, 0, found.start())
-        or line.startswith("INFO:  stderr=", found.start())
-    ):
-        return line.startswith("\t")
-    return line.startswith("\t") or bool(found[2]) or found[1] not in OWN_SEVERITIES
+    if line.startswith("\t"):
+        return True
+    if not (found := SEVERITY.search(line)):
+        return False
+    start = found.start()
+    is_of_tool = TOOL.search(line, 0, start) or line.startswith("INFO:  stderr=", start)
+    return not is_of_tool and (bool(found[2]) or found[1] not in OWN_SEVERITIES)
 
 
 def latest_errors(lines: list[str]) -> list[str]:
@@ -193,11 +181,7 @@ def latest_errors(lines: list[str]) -> list[str]:
             errors = {kind: text for kind, text in errors.items() if not REFUSED.search(text)}
         if STARTED.search(line):
             is_ready = True
-            errors = {
-                kind: text
-                for kind, text in errors.items()
-                if kind == deadly or LASTING.search(text)
-            }
+            errors = {k: text for k, text in errors.items() if k == deadly or LASTING.search(text)}
         if (found := ERROR.search(line)) and not NOISE.search(line):
             message = line[found.start() :][:MAX_LENGTH]
             kind = re.sub(r"\d+", "", message)

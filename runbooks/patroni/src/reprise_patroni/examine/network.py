@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 
 from reprise_patroni.access.dcs import CLIENTS
@@ -16,12 +16,11 @@ MAX_CONNECTIONS = 64
 HEALTH_SECONDS = 5
 
 
-def connection_errors(addresses: Iterable[str], default_port: int) -> dict[str, str]:
-    """The reason for each address that can't be reached."""
+def complaints(test: Callable[[str], str], addresses: Iterable[str]) -> dict[str, str]:
+    """What the test says against each address, if anything."""
     unique = [address for address in dict.fromkeys(addresses) if address]
     with ThreadPoolExecutor(MAX_CONNECTIONS) as pool:
-        errors = pool.map(lambda one: connection_error(*split_address(one, default_port)), unique)
-    return {address: error for address, error in zip(unique, errors) if error}
+        return {address: text for address, text in zip(unique, pool.map(test, unique)) if text}
 
 
 def etcd_addresses(settings: Json) -> list[str]:
@@ -50,13 +49,11 @@ def add_network(facts: Facts, settings: Json, members: list[Advertised], others:
     """`others` are the addresses that belong into `closed`."""
     etcd = etcd_addresses(settings)
     advertised = [address for member in members for address in (member.rest, member.sql)]
-    errors = connection_errors([*others, *etcd, *advertised], 5432)
+    addresses = [*others, *etcd, *advertised]
+    errors = complaints(lambda one: connection_error(*split_address(one, 5432)), addresses)
     # An alarm makes every member unhealthy.
     if not facts.get(Facts.dcs_alarms):
-        answering = [one for one in etcd if one not in errors]
-        with ThreadPoolExecutor(MAX_CONNECTIONS) as pool:
-            complaints = zip(answering, pool.map(etcd_complaint, answering))
-        errors.update({one: text for one, text in complaints if text})
+        errors.update(complaints(etcd_complaint, [one for one in etcd if one not in errors]))
     facts.closed = tuple(address for address in others if address in errors)
     facts.dcs_closed = tuple(
         f"{address} ({errors[address]})" for address in etcd if address in errors

@@ -42,13 +42,6 @@ class Sample(NamedTuple):
     commits: list[str]
 
 
-def take_sample(environment: dict[str, str]) -> Sample:
-    try:
-        return Sample(**json.loads(query(SAMPLE, environment)))
-    except (ValueError, TypeError):
-        raise SqlError("psql printed an unexpected result") from None
-
-
 def judge(facts: Facts, samples: list[Sample]) -> bool:
     """Sets the facts that follow from two or more samples. Returns whether another could change them."""
     first, previous, last = samples[0], samples[-2], samples[-1]
@@ -81,7 +74,10 @@ class Progress:
 
     def _sample(self) -> None:
         time.sleep(max(0, self.due - time.monotonic()))
-        self.samples.append(take_sample(self.environment))
+        try:
+            self.samples.append(Sample(**json.loads(query(SAMPLE, self.environment))))
+        except (ValueError, TypeError):
+            raise SqlError("psql printed an unexpected result") from None
         self.due = time.monotonic() + INTERVAL
 
     def add_to(self, facts: Facts) -> None:

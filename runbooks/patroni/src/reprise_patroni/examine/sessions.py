@@ -21,9 +21,8 @@ def process_table() -> dict[Path, list[str]]:
     table = {}
     for process in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
-            table[process] = (
-                (process / "stat").read_text(errors="replace").rpartition(")")[2].split()
-            )
+            status = (process / "stat").read_text(errors="replace")
+            table[process] = status.rpartition(")")[2].split()
     return table
 
 

@@ -7,6 +7,7 @@ import subprocess
 from reprise_patroni.examine import consumers
 from reprise_patroni.facts import CLIENTS, DELAY, RECEIVER, SQL, Facts
 
+OPTIONS = "-c search_path=pg_catalog -c jit=off -c statement_timeout=14s"
 # The keys are names of facts.
 QUERY = r"""
 WITH wal AS (
@@ -102,10 +103,7 @@ def query(text: str, environment: dict[str, str], *variables: str) -> str:
 
 def query_once(text: str, environment: dict[str, str], *variables: str) -> str:
     command = ["psql", "-XAtqw", "-vON_ERROR_STOP=1", *(f"-v{pair}" for pair in variables)]
-    environment = {
-        **environment,
-        "PGOPTIONS": "-c search_path=pg_catalog -c jit=off -c statement_timeout=14s",
-    }
+    environment = {**environment, "PGOPTIONS": OPTIONS}
     try:
         done = subprocess.run(
             command, input=text, env=environment, capture_output=True, errors="replace", timeout=15

@@ -122,10 +122,8 @@ def add_policy(facts: Facts, dynamic: Json, sync: Any) -> None:
     elif standby.get("restore_command"):
         facts.standby_source = "archive"
     mode = dynamic.get("synchronous_mode")
-    is_synchronous = (is_true(mode) or str(mode).lower() == "quorum") and not facts.get(
-        Facts.standby_source
-    )
-    if is_synchronous and sync and sync.leader:
+    is_synchronous = is_true(mode) or str(mode).lower() == "quorum"
+    if is_synchronous and not facts.get(Facts.standby_source) and sync and sync.leader:
         standbys = [name.strip() for name in (sync.sync_standby or "").split(",")]
         facts.synchronous = (sync.leader, *filter(None, standbys))
     if str(dynamic.get("maximum_lag_on_failover")).isdigit():

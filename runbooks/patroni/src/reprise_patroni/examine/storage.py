@@ -132,9 +132,8 @@ def add_commits(facts: Facts, data: Path, fork: int, size: int, env: dict[str, s
     start = max(fork, begin, (facts.position // size - COMMIT_SEGMENTS) * size)
     end, commits = records(data, facts.timeline, start, size, env)
     if end >= facts.position:
-        facts.commits = tuple(
-            map(str, [commits[0] if len(commits) == MOST_COMMITS else start, *commits])
-        )
+        listed_from = commits[0] if len(commits) == MOST_COMMITS else start
+        facts.commits = tuple(map(str, [listed_from, *commits]))
 
 
 def add_wal(facts: Facts, data: Path, environment: dict[str, str], scan: bool) -> None:
@@ -152,11 +151,12 @@ def add_wal(facts: Facts, data: Path, environment: dict[str, str], scan: bool) -
         facts.timeline = timeline
         facts.forks = tuple(f"{number} {at}" for number, at in forks)
         if scan:
-            start = max([lsn(control["Latest checkpoint location"]), *(at for _, at in forks)])
+            fork = max((at for _, at in forks), default=0)
+            start = max(fork, lsn(control["Latest checkpoint location"]))
             size = int(control["Bytes per WAL segment"])
             facts.position = records(data, timeline, start, size, environment)[0]
             if facts.position:
-                add_commits(facts, data, max([0, *(at for _, at in forks)]), size, environment)
+                add_commits(facts, data, fork, size, environment)
         facts.answered(CONTROL)
     except (OSError, ValueError, KeyError, subprocess.SubprocessError) as error:
         # With another status the program itself has failed, as for lack of a library.
