@@ -149,13 +149,8 @@ class Change:
         for i, removed, k, added in edits:
             require(old_secrets.isdisjoint(range(i, i + len(removed))), NOT_FOR_JOURNAL)
             require(new_secrets.isdisjoint(range(k, k + len(added))), NOT_FOR_JOURNAL)
-        return cls(
-            parameters,
-            edits,
-            [digest(old), digest(new)],
-            adopts,
-            RuleEdit.of(normal(old), normal(new)),
-        )
+        by_rule = RuleEdit.of(normal(old), normal(new))
+        return cls(parameters, edits, [digest(old), digest(new)], adopts, by_rule)
 
     @classmethod
     def load(cls, text: str) -> Change:

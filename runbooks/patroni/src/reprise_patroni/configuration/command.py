@@ -209,16 +209,14 @@ class Configuring(Reviewing, Switching):
         def lowered() -> list[str]:
             return self._parameters().lowered(self._values(planned))
 
+        def leader_has_lowered() -> None:
+            is_pending = self._waiting(planned, direction) and lowered()
+            require(not is_pending, "the leader has not lowered its limits")
+
         if stage == "early" and waiting == [name for name in waiting if name in lowered()]:
             return
         if stage == "late":
-            retry(
-                lambda: require(
-                    not (self._waiting(planned, direction) and lowered()),
-                    "the leader has not lowered its limits",
-                ),
-                seconds,
-            )
+            retry(leader_has_lowered, seconds)
         retry(lambda: self.settled(direction), seconds)
         self.may_stop("blocking", "false")
         print(f"Restarting for {', '.join(waiting)}", flush=True)

@@ -40,15 +40,9 @@ def parsed(bin_dir: str, file: str, lines: list[str]) -> list[Json]:
         options = ("--no-sync", "--auth=reject", "--encoding=UTF8", "--locale=C", "--wal-segsize=1")
         run(f"{bin_dir}/initdb", *options, f"{home}/data")
         found = f"SELECT encode(convert_to(json_agg(r)::text, 'UTF8'), 'hex') FROM ({RULES}) r"
+        server = (f"{bin_dir}/postgres", "--single", "-D", f"{home}/data")
         done = subprocess.run(
-            (
-                f"{bin_dir}/postgres",
-                "--single",
-                "-D",
-                f"{home}/data",
-                f"--hba-file={candidate}",
-                "postgres",
-            ),
+            (*server, f"--hba-file={candidate}", "postgres"),
             input=" ".join(found.split()) + "\n",
             capture_output=True,
             encoding="utf-8",

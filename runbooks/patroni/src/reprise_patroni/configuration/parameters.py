@@ -45,6 +45,7 @@ SETTINGS = """SELECT lower(name) AS name, context, vartype, unit, reset_val, sou
     min_val, max_val, enumvals, setting, current_setting(name) AS shown FROM pg_settings"""
 WRITTEN = """SELECT lower(name) AS name, setting FROM pg_file_settings
     WHERE sourcefile = current_setting('config_file') ORDER BY seqno"""
+ALTERED = "SELECT lower(name) FROM pg_file_settings WHERE sourcefile ~ '/postgresql.auto.conf$'"
 OVERRIDES = """
     SELECT lower(split_part(setting, '=', 1)) AS name, concat_ws(' in ',
       'role ' || quote_ident(rolname), 'database ' || quote_ident(datname)) AS scope
@@ -74,12 +75,6 @@ def complaint(log: str) -> str:
     found = re.findall(r"(?:LOG|WARNING|FATAL|ERROR|DETAIL|HINT|postgres): +(.*)", log)
     causes = [line for line in found if not re.search("contains errors|skipping missing", line)]
     return "; ".join(causes)[:500] or log[-300:]
-
-
-def patroni_options() -> Json:
-    """For each parameter that Patroni controls: its default, its validator, its first version."""
-    handler = importlib.import_module("patroni.postgresql.config").ConfigHandler
-    return dict(handler.CMDLINE_OPTIONS)
 
 
 def are_equal(row: Json, value: str, other: str) -> bool:
@@ -160,10 +155,8 @@ class Parameters:
             require(is_valid(value), f"Patroni would ignore {name}={value}, and use {default}")
         if name.endswith("_preload_libraries") and "dynamic_library_path" not in values:
             for library in filter(None, (part.strip(' "') for part in value.split(","))):
-                prefix = (
-                    "$libdir/plugins/" if name.startswith("local") and "/" not in library else ""
-                )
-                load = f"LOAD E{literal(prefix + library)}"
+                is_plugin = name.startswith("local") and "/" not in library
+                load = "LOAD E" + literal("$libdir/plugins/" * is_plugin + library)
                 done = attempt(
                     "psql", "-XAtqwc", load, "-vVERBOSITY=verbose", env=self.member.login()
                 )
@@ -175,23 +168,21 @@ class Parameters:
         """`postgres -C` has not loaded the library that defines this parameter."""
         utils, kind = importlib.import_module("patroni.utils"), row["vartype"]
         if kind in ("integer", "real"):
-            number = (utils.parse_int if kind == "integer" else utils.parse_real)(
-                value, row["unit"]
-            )
+            parse = utils.parse_int if kind == "integer" else utils.parse_real
+            number = parse(value, row["unit"])
             return number is not None and float(row["min_val"]) <= number <= float(row["max_val"])
         is_listed = value.lower() in [one.lower() for one in row["enumvals"] or []]
         return kind == "string" or is_listed or utils.parse_bool(value) is not None
 
     @cached_property
     def _controlled(self) -> Json:
-        return patroni_options()
+        """For each parameter that Patroni controls: its default, its validator, its first version."""
+        handler = importlib.import_module("patroni.postgresql.config").ConfigHandler
+        return dict(handler.CMDLINE_OPTIONS)
 
     @cached_property
     def _altered(self) -> list[str]:
-        query = (
-            "SELECT lower(name) FROM pg_file_settings WHERE sourcefile ~ '/postgresql.auto.conf$'"
-        )
-        return self.member.column(query)
+        return self.member.column(ALTERED)
 
     @cached_property
     def _written(self) -> dict[str, str]:
@@ -200,16 +191,11 @@ class Parameters:
 
     def _compute(self, name: str, values: Values, *options: str) -> str:
         """The value that a server would start with, in the form of pg_settings.reset_val."""
-        complete = {
-            key: str(self._controlled[key][0])
-            if value is None and key in self._controlled
-            else value
-            for key, value in values.items()
-        }
+        resets = [key for key in values if values[key] is None and key in self._controlled]
+        complete = {**values, **{key: str(self._controlled[key][0]) for key in resets}}
+        text = with_values(read(self.file), os.path.dirname(self.file), complete)
         with tempfile.TemporaryDirectory(prefix="reprise-") as home:
-            write(
-                f"{home}/conf", with_values(read(self.file), os.path.dirname(self.file), complete)
-            )
+            write(f"{home}/conf", text)
             command = (self.postgres, "-C", name, "-D", self.data, f"--config-file={home}/conf")
             done = attempt(*command, *options)
         require(done.returncode == 0, f"PostgreSQL would not start: {complaint(done.stderr)}")
@@ -227,9 +213,8 @@ class Parameters:
             if row:
                 return row["source"] in SESSION_SOURCES or are_equal(row, row["reset_val"], value)
             # No library defines it, so pg_settings does not list it.
-            return self.member.column(f"SELECT current_setting(E{literal(name)}, true)") == [
-                value
-            ] or (name in self.overrides())
+            present = self.member.column(f"SELECT current_setting(E{literal(name)}, true)")
+            return present == [value] or name in self.overrides()
         row, wanted = self.settings[name], self._compute(name, values)
         if row["source"] in SESSION_SOURCES:
             # This session can't see the server's value. The files say what it has reloaded.
@@ -254,11 +239,8 @@ class Parameters:
         if "." in name:
             # `postgres -C` knows no default for an extension's parameter.
             return self._written.get(name) == values[name]
-        if (
-            values[name]
-            and name in self._controlled
-            and not self._controlled[name][1](values[name])
-        ):
+        value = values[name]
+        if value and name in self._controlled and not self._controlled[name][1](value):
             # Patroni replaces a value that it finds invalid with its default.
             values = {**values, name: None}
         return self._compute(name, values) == self._compute(name, {})

@@ -58,10 +58,8 @@ class Reviewing(Restarting):
             f"in a Citus cluster, Patroni adjusts {', '.join(sorted(CITUS))}: use patronictl edit-config",
         )
         if (standbys := values.get("synchronous_standby_names")) and not cluster.is_standby:
-            require_standbys(
-                standbys,
-                [one["application_name"] for one in cluster.leader.status.get("replication") or []],
-            )
+            senders = cluster.leader.status.get("replication") or []
+            require_standbys(standbys, [one["application_name"] for one in senders])
         old = (hba_of(cluster.config) or self._hba_lines()) if has_rules else []
         new = edited(old, add, remove, replace) if has_rules else []
         if new != old:
@@ -165,16 +163,16 @@ class Reviewing(Restarting):
     def _restarts(self, findings: list[Json]) -> str:
         cluster, lowered = self._read(), ", ".join(gathered(findings, "lowered"))
         leader, is_alone = cluster.leader.name, all(map(cluster.never_leads, cluster.replicas))
+        if lowered:
+            turn = f"To lower {lowered}, the leader {leader} restarts in place, and each replica after it."
+        elif is_alone:
+            turn = f"No member can replace {leader}, which restarts in place."
+        else:
+            turn = f"Then one switchover restarts {leader}. {self.cautions('')}"
         sentences = [
             cluster.replicas and "The replicas restart one at a time.",
-            lowered
-            and f"To lower {lowered}, the leader {leader} restarts in place, and each replica after it.",
-            not lowered
-            and is_alone
-            and f"No member can replace {leader}, which restarts in place.",
+            turn,
             (lowered or is_alone) and "Writes stop meanwhile.",
-            not (lowered or is_alone)
-            and f"Then one switchover restarts {leader}. {self.cautions('')}",
             any(map(cluster.commits_need, cluster.replicas))
             and "Commits wait while the only synchronous standby is down.",
             self.pooling(),

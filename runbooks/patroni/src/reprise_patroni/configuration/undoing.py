@@ -20,18 +20,12 @@ class RuleEdit(NamedTuple):
         old, new = list(filter(None, old)), list(filter(None, new))
         hidden = secret_lines(old)
         public = ["" if n in hidden else rule for n, rule in enumerate(old)]
-        removed = [
-            [
-                rule,
-                public[n - 1] if n else "",
-                next((public[k] for k in range(n, len(old)) if old[k] in new), ""),
-            ]
-            for n, rule in enumerate(old)
-            if rule not in new
-        ]
-        is_reordered = [rule for rule in old if rule in new] != [
-            rule for rule in new if rule in old
-        ]
+        removed = []
+        for n, rule in enumerate(old):
+            if rule not in new:
+                after = next((public[k] for k in range(n, len(old)) if old[k] in new), "")
+                removed.append([rule, public[n - 1] if n else "", after])
+        is_reordered = [one for one in old if one in new] != [one for one in new if one in old]
         return cls([rule for rule in new if rule not in old], removed, is_reordered)
 
     def holds_in(self, rules: list[str]) -> bool:

@@ -13,7 +13,7 @@ from typing import Any
 
 import yaml
 
-from reprise_patroni.documents import Json, lookup, section
+from reprise_patroni.documents import Json, section
 from reprise_patroni.refusal import Refusal
 
 
@@ -70,12 +70,6 @@ def edited_yaml(text: str, values: Json) -> str:
                 continue
         raise Refusal(f"{key} can't be changed by itself: write it without YAML's anchors")
     return text
-
-
-def held_by(text: str, values: Json) -> Json:
-    """The values whose keys the file has."""
-    document = parsed(text)
-    return {key: value for key, value in values.items() if lookup(document, key) is not None}
 
 
 def edited_variables(text: str, values: dict[str, str]) -> str:

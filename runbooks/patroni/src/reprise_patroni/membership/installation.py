@@ -14,7 +14,7 @@ import stat
 import sys
 
 from reprise_patroni.documents import Json, lookup
-from reprise_patroni.membership.editing import edited_yaml, held_by
+from reprise_patroni.membership.editing import edited_yaml, parsed
 from reprise_patroni.refusal import require
 from reprise_patroni.system import read
 
@@ -87,7 +87,8 @@ class Installation:
         """The new text of each file that the host has, and the values that no such file decides."""
         texts, rest = {}, dict(values)
         for path in filter(self.on_host, self.files()):
-            own = held_by(read(path), values)
+            document = parsed(read(path))
+            own = {key: value for key, value in values.items() if lookup(document, key) is not None}
             texts[path] = edited_yaml(read(path), own)
             rest = {k: v for k, v in rest.items() if k not in own or self._is_overridden(k)}
         return texts, rest

@@ -15,18 +15,12 @@ Volumes = dict[str, tuple[str, bool]]
 
 
 def survey(data_dir: str) -> Volumes:
-    return {
-        path: (kind, is_mounted(path))
-        for path, kind in places.present_directories(data_dir).items()
-    }
-
-
-def nearest(path: str) -> Path:
-    return next(one for one in (Path(path), *Path(path).parents) if os.path.exists(one))
+    directories = places.present_directories(data_dir)
+    return {path: (kind, is_mounted(path)) for path, kind in directories.items()}
 
 
 def is_mounted(path: str) -> bool:
-    start = nearest(path).resolve()
+    start = Path(places.nearest(os.path.abspath(path))).resolve()
     return any(os.path.ismount(one) for one in (start, *start.parents) if one != one.parent)
 
 
@@ -43,7 +37,7 @@ def check(volumes: Volumes) -> None:
             )
         if kind == "tablespace":
             require(
-                os.access(nearest(path), os.W_OK)
+                os.access(places.nearest(os.path.abspath(path)), os.W_OK)
                 and not (os.path.exists(path) and os.listdir(path)),
                 f"the tablespace {path} needs an empty directory that Patroni's user can write to",
             )

@@ -11,7 +11,7 @@ import shutil
 import yaml
 
 from reprise_patroni.postgres.places import flush, remove
-from reprise_patroni.refusal import require
+from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.system import attempt, read, tail, write
 
 # What is neither configuration nor a certificate. Of pg_*, only these are.
@@ -60,18 +60,12 @@ def copy_configuration(source: str, destination: str, renamed: dict[str, str]) -
 def disable_unknown_parameters(bin_dir: str, file: str, copies: list[str]) -> list[str]:
     """Comments out what this version does not know, in `copies` only, and returns the names.
     The first copy is the data directory, whose postgresql.auto.conf is read too."""
-    options = (
-        "-D",
-        copies[0],
-        f"--config_file={file}",
-        f"--data_directory={copies[0]}",
-        "--lc_messages=C",
-    )
+    data = copies[0]
+    options = ("-D", data, f"--config_file={file}", f"--data_directory={data}", "--lc_messages=C")
     disabled = []
     while (done := attempt(f"{bin_dir}/postgres", *options, "-C", "port")).returncode:
-        unknown = UNKNOWN.search(done.stderr)
-        require(unknown, f"the new version rejects the configuration:\n{tail(done.stderr)}")
-        assert unknown
+        if not (unknown := UNKNOWN.search(done.stderr)):
+            raise Refusal(f"the new version rejects the configuration:\n{tail(done.stderr)}")
         name, path, number = unknown.groups()
         require(
             any(os.path.realpath(path).startswith(os.path.realpath(own) + "/") for own in copies),

@@ -31,11 +31,10 @@ SETTLED_NANOSECONDS = 2_000_000_000
 
 def walk(directory: str, version: int, below: str = "") -> Iterator[tuple[str, os.DirEntry[str]]]:
     """Follows the links to the WAL and to this version's part of each tablespace."""
+    is_tablespace = re.fullmatch(r"pg_tblspc/\d+/", below)
     with contextlib.suppress(FileNotFoundError), os.scandir(f"{directory}/{below}") as entries:
         for entry in entries:
-            is_foreign = re.fullmatch(r"pg_tblspc/\d+/", below) and not entry.name.startswith(
-                f"PG_{version}_"
-            )
+            is_foreign = is_tablespace and not entry.name.startswith(f"PG_{version}_")
             if is_foreign or entry.name.startswith(INSIDE):
                 continue
             yield below + entry.name, entry

@@ -70,16 +70,11 @@ class Needs(NamedTuple):
                 version = min(row["installed_version"], row["default_version"] or "", key=numbers)
                 extensions.add((row["name"], version))
             rows += member.rows(COLLATIONS, name)
+        collations = {(r["provider"], r["locale"], r["version"] or "") for r in rows}
         return cls(
             sorted(one for one in libraries if not load_error(member.execute, one)),
             sorted(dict(extensions)),
-            sorted(
-                {
-                    (r["provider"], r["locale"], r["version"] or "")
-                    for r in rows
-                    if r["provider"] in PROVIDERS
-                }
-            ),
+            sorted(one for one in collations if one[0] in PROVIDERS),
             {row["name"]: row["setting"] for row in member.rows(PATHS)},
             sorted(extensions),
         )

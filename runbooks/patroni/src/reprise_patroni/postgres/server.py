@@ -129,11 +129,8 @@ def private_server(
             with contextlib.suppress(FileNotFoundError):
                 # A server that has crashed leaves its file behind.
                 words = read(f"{directory}/postmaster.pid").split()
-                is_standby = os.path.exists(f"{directory}/standby.signal")
-                if words[:1] + words[-1:] == [
-                    str(server.pid),
-                    "standby" if is_standby else "ready",
-                ]:
+                state = "standby" if os.path.exists(f"{directory}/standby.signal") else "ready"
+                if words[:1] + words[-1:] == [str(server.pid), state]:
                     return True
             return server.poll() is not None
 
