@@ -34,17 +34,34 @@ $filtered
 TEXT
 )
 
+# describe_unit UNIT: sets unit_type, unit_start, unit_pid and unit_user, with one call of systemctl.
+describe_unit() {
+  unit_type='' unit_start='' unit_pid='' unit_user=''
+  while IFS= read -r property; do
+    case $property in
+      Type=*) unit_type=${property#*=} ;;
+      ExecStart=*) unit_start=$unit_start${property#*=} ;;
+      MainPID=*) unit_pid=${property#*=} ;;
+      User=*) unit_user=${property#*=} ;;
+    esac
+  done <<TEXT
+$(systemctl show -p Type,ExecStart,MainPID,User -- "$1" 2>/dev/null)
+TEXT
+}
+
 is_native() {
-  case $1:$(unit_property Type "$1"):$(unit_property ExecStart "$1") in
+  describe_unit "$1"
+  case $1:$unit_type:$unit_start in
     *docker* | *podman* | *exporter* | *raft_controller* | *:oneshot:* | *:) return 1 ;;
   esac
 }
 
-# Debian's package has an idle patroni.service, whose configuration does not exist.
-is_configured() (
-  named=$(filter "$(unit_property ExecStart "$1")" sed -En 's,.*argv\[\]=[^;]* (/[^ ;]*\.ya?ml) ;.*,\1,p')
-  test -e "${named:-/}" || test "$(unit_property MainPID "$1")" != 0
-)
+# Of the unit that was described last. Debian's package has an idle one, whose configuration does not exist.
+is_configured() {
+  test "$unit_pid" = 0 || return 0
+  named=$(filter "$unit_start" sed -En 's,.*argv\[\]=[^;]* (/[^ ;]*\.ya?ml) ;.*,\1,p')
+  test -e "${named:-/}"
+}
 
 listed_units() {
   filter "$(systemctl list-units --all --plain --no-legend "$1" 2>/dev/null)" cut -d' ' -f1
@@ -65,7 +82,7 @@ native_units() (
   for listing in usual_units similar_units; do
     native=
     for found_unit in $(filter "$($listing)" sort -u); do
-      if is_native "$found_unit" && is_configured "$found_unit"; then
+      if is_native "$found_unit" && is_configured; then
         native="${native:+$native }$found_unit"
       fi
     done
@@ -84,15 +101,14 @@ patroni_containers() (
 )
 
 discover_unit() {
-  command_line=$(filter "$(unit_property ExecStart)" sed -n 's/.*argv\[\]=\([^;]*\) ;.*/\1/p')
+  describe_unit "$patroni_unit"
+  command_line=$(filter "$unit_start" sed -n 's/.*argv\[\]=\([^;]*\) ;.*/\1/p')
   test -n "$command_line" || { echo "there is no unit $patroni_unit" >&2; return 2; }
-  patroni_pid=$(unit_property MainPID)
   # The process shows what a wrapper script or a variable in the unit hides.
-  if [ -r "/proc/$patroni_pid/cmdline" ]; then
-    command_line="$command_line ; $(tr '\0' ' ' <"/proc/$patroni_pid/cmdline")"
+  if [ -r "/proc/$unit_pid/cmdline" ]; then
+    command_line="$command_line ; $(tr '\0' ' ' <"/proc/$unit_pid/cmdline")"
   fi
-  patroni_user=$(unit_property User)
-  patroni_user=${patroni_user:-postgres} patroni_manager=systemd
+  patroni_user=${unit_user:-postgres} patroni_manager=systemd
   find_files "$command_line"
 }
 

@@ -15,8 +15,7 @@ SYSTEMCTL = """#!/bin/sh
 case $* in
   *"-p Environment -p"*) cat "$HOST/environment" ;;
   *"-p MainPID"*) echo 0 ;;
-  *"-p User"*) echo "$LOGIN" ;;
-  *"-p ExecStart"*) echo "{ path=x ; argv[]=$(cat "$HOST/start") ; ignore_errors=no }" ;;
+  *) printf '%s\\n' MainPID=0 "User=$LOGIN" "ExecStart={ path=x ; argv[]=$(cat "$HOST/start") ; ignore_errors=no }" ;;
 esac
 """
 

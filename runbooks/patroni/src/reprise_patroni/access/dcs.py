@@ -5,7 +5,7 @@ A program that has used it ends with os._exit, because the client's threads cann
 
 from __future__ import annotations
 
-import importlib
+import importlib.util
 import logging
 import re
 import sys
@@ -41,13 +41,9 @@ class Complaints(logging.Handler):
 
 
 def new_client(settings: Json) -> Any:
-    """Patroni reads its list of PostgreSQL's parameters on import, which libyaml does much faster."""
-    yaml: Any = importlib.import_module("yaml")
-    usual, yaml.SafeLoader = yaml.SafeLoader, getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-    try:
-        importlib.import_module("patroni.postgresql")
-    finally:
-        yaml.SafeLoader = usual
+    """The client needs two small modules of patroni.postgresql, whose own code takes long to run."""
+    if spec := importlib.util.find_spec("patroni.postgresql"):
+        sys.modules.setdefault(spec.name, importlib.util.module_from_spec(spec))
     return importlib.import_module("patroni.dcs").get_dcs(settings)
 
 

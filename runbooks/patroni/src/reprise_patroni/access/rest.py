@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import http.client
 import json
+import socket
 import ssl
 
 from reprise_patroni.access.network import split_address
@@ -30,9 +31,7 @@ class RestApi:
     def get(self, path: str, address: str = "") -> Json:
         """The response, or {"error": reason}. "down" means that nothing serves."""
         try:
-            connection = self._connect(address or self.address, is_change=False)
-            connection.request("GET", path)
-            body = json.loads(connection.getresponse().read(MAX_RESPONSE))
+            body = json.loads(self.request("GET", path, address=address)[1])
         except ConnectionError:
             return {"error": "down"}
         except (OSError, ValueError, http.client.HTTPException) as error:
@@ -40,16 +39,18 @@ class RestApi:
         is_patroni = section(body).keys() & {"state", "members"}
         return section(body) if is_patroni else {"error": "unexpected response"}
 
-    def request(self, method: str, path: str, body: str = "") -> tuple[int, str]:
-        """The status and text of this member's response. Raises an error if there is none."""
+    def request(self, method: str, path: str, body: str = "", address: str = "") -> tuple[int, str]:
+        """The status and text of a member's response. Raises an error if there is none."""
         is_change = method != "GET"
         headers = {"Content-Type": "application/json"}
         login = self.ctl.get("authentication") or self.restapi.get("authentication")
         if is_change and login:
             pair = f"{login['username']}:{login['password']}".encode()
             headers["Authorization"] = "Basic " + base64.b64encode(pair).decode()
-        connection = self._connect(self.address, is_change)
+        connection = self._connect(address or self.address, is_change)
         connection.request(method, path, body.encode() or None, headers)
+        # Patroni holds back its response until the end of the TLS handshake is acknowledged.
+        connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_QUICKACK, 1)
         response = connection.getresponse()
         return response.status, response.read(MAX_RESPONSE).decode(errors="replace")
 
