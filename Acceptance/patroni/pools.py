@@ -24,6 +24,11 @@ def console(host, command, status=0):
     return done.stdout + done.stderr
 
 
+def tell_haproxy(cluster, host, command):
+    options = ("-sm5", "--unix-socket", "/run/haproxy-admin.sock", "telnet://haproxy")
+    return cluster.on(host, "curl", *options, input=command + "\n")
+
+
 def is_paused(host):
     """PgBouncer 1.18 shows its state only in how it declines this."""
     return "already suspended/paused" in console(host, "PAUSE pgbouncer", status=1)

@@ -1,6 +1,8 @@
 import importlib
 from pathlib import Path
 
+from lab_cluster import BUSY
+
 NAMES = sorted(file.stem for file in Path(__file__).parent.glob("procedures/*.py"))
 
 
@@ -14,7 +16,7 @@ class Base:
 
     runbook = ""
     # Variables for `lab up`.
-    lab = {}
+    lab = BUSY
     # How many timelines the run must add; None if that is left to `verify`.
     switchovers = 1
     # The engine is killed after this many events.

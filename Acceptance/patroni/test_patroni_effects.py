@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 from lab_cluster import LAB, eventually, run, said
-from pools import VARIANT, Bench
+from pools import VARIANT, Bench, tell_haproxy
 from procedures import update, verify_backup
 
 pytestmark = pytest.mark.soak
@@ -34,6 +34,22 @@ def test_the_leader_stays_where_clients_reach_it(cluster):
             cluster.start("switchover", haproxies="http://pg3:7000", pgbouncers="pg3")
             assert cluster.leader() == "pg3"
             bench.wait()
+
+
+def test_the_running_haproxy_is_asked(cluster):
+    """Its files name every member throughout."""
+    reason = "pg2 is not a server of HAProxy's primary on pg3"
+    with cluster.running(VARIANT):
+        tell_haproxy(cluster, "pg3", "disable server primary/pg2")
+        cluster.refuses(reason, "switchover", candidate="pg2")
+        cluster.on("pg3", "sed", "-i.whole", "/server pg2/d", HAPROXY)
+        cluster.on("pg3", "systemctl", "restart", "haproxy")
+        cluster.on("pg3", "mv", f"{HAPROXY}.whole", HAPROXY)
+        cluster.refuses(reason, "switchover", candidate="pg2")
+        cluster.on("pg3", "systemctl", "reload", "haproxy")
+        eventually(lambda: "primary,pg2" in tell_haproxy(cluster, "pg3", "show stat"))
+        cluster.start("switchover", candidate="pg2")
+        assert cluster.leader() == "pg2"
 
 
 def test_a_leader_that_can_not_archive_hands_back(cluster):

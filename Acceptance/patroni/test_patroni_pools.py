@@ -2,10 +2,13 @@
 
 import pooled_switchovers
 import pytest
-from pools import POOLERS, VARIANT, Bench, assert_released
+from lab_cluster import eventually
+from pools import POOLERS, VARIANT, Bench, assert_released, console
 from procedures.update import Procedure
 
 pytestmark = pytest.mark.soak
+SLOW_START = """cd /usr/lib/postgresql/15/bin; cp -p postgres postgres.real; rm postgres
+    printf '#!/bin/sh\\ncase $1 in -D) sleep 3; esac\\nexec $0.real "$@"\\n' >postgres; chmod +x postgres"""
 
 
 def test_update(cluster):
@@ -35,6 +38,35 @@ def test_a_shared_balancer_that_is_slow_to_drop_the_former_leader(cluster):
             assert bench.wait() > 40, "the clients must wait until HAProxy drops the former leader"
         assert cluster.leader() != "pg1"
         assert_released(cluster)
+
+
+def test_a_balancer_that_passes_over_the_stopped_leader(cluster):
+    """Every test login reaches the new leader, until the former one returns as a replica."""
+    with cluster.running(VARIANT):
+        edit = "s/inter 1s fall 2/inter 200ms fall 50/; /mode tcp/a option redispatch 1"
+        for host in POOLERS:
+            cluster.on(host, "sed", "-i", edit, "/etc/haproxy/haproxy.cfg")
+            cluster.on(host, "systemctl", "restart", "haproxy")
+        # PgBouncer keeps opening connections, and the former leader is slow to start.
+        for host in POOLERS:
+            console(host, "SET server_lifetime = 0")
+        cluster.on("pg1", "sh", "-ec", SLOW_START)
+        with Bench(cluster) as bench:
+            print(cluster.start("switchover", pgbouncers=",".join(POOLERS)))
+            bench.wait()
+        assert cluster.leader() != "pg1"
+        assert_released(cluster)
+
+
+def test_a_slow_health_check_cuts_sessions_off_without_any_run(cluster):
+    """With `on-marked-down shutdown-sessions`. PgBouncer's words for that suggest a crash."""
+    with cluster.running(VARIANT), Bench(cluster) as bench:
+        started = cluster.each("postmaster_start_time")
+        cluster.on("pg1", "systemctl", "kill", "--kill-whom=main", "--signal=STOP", "patroni")
+        eventually(lambda: "server conn crashed" in bench.errors() + bench.route_logs())
+        cluster.on("pg1", "systemctl", "kill", "--kill-whom=main", "--signal=CONT", "patroni")
+        assert "primary/pg1 is DOWN" in bench.route_logs()
+        assert cluster.each("postmaster_start_time") == started
 
 
 def test_twenty_switchovers(cluster):

@@ -9,7 +9,7 @@ LEADS_OR_STREAMS = """SELECT NOT pg_is_in_recovery()
 
 class Procedure(Base):
     runbook = "add-member"
-    lab = {"LAB_SPARES": "1"}
+    lab = {"LAB_SPARES": "1", "LAB_VARIANTS": "busy"}
     switchovers = 0
 
     def inputs(self, writer):

@@ -3,7 +3,7 @@
 import json
 
 from lab_cluster import actions, eventually
-from pools import VARIANT, Bench, assert_released, assert_running
+from pools import Bench, assert_released, assert_running
 from procedure import Base
 
 RULE = "host all guest all reject"
@@ -13,7 +13,7 @@ PREFIX = "%m 'it' \\ [%p] "
 
 class Procedure(Base):
     runbook = "configure"
-    lab = VARIANT
+    lab = {"LAB_VARIANTS": "busy pools"}
     stride = 40
 
     def inputs(self, writer):

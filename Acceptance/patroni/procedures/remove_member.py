@@ -7,7 +7,7 @@ from procedure import Base
 
 class Procedure(Base):
     runbook = "remove-member"
-    lab = {"LAB_SPARES": "1"}
+    lab = {"LAB_SPARES": "1", "LAB_VARIANTS": "busy"}
     switchovers = 0
 
     def prepare(self):

@@ -1,10 +1,9 @@
-from lab_cluster import BUSY, eventually
+from lab_cluster import eventually
 from procedure import Base
 
 
 class Procedure(Base):
     runbook = "restart"
-    lab = BUSY
 
     def set_pending(self, max_connections):
         self.cluster.configure(postgresql={"parameters": {"max_connections": max_connections}})

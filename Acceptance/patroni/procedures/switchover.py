@@ -1,10 +1,8 @@
-from lab_cluster import BUSY
 from procedure import Base
 
 
 class Procedure(Base):
     runbook = "switchover"
-    lab = BUSY
     stride = 8
 
     def inputs(self, writer):

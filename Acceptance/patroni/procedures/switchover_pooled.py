@@ -5,14 +5,14 @@ import json
 import subprocess
 
 from lab_cluster import LAB, eventually, run
-from pools import POOLERS, VARIANT, Bench, assert_released, assert_running, console, is_paused, psql
+from pools import POOLERS, Bench, assert_released, assert_running, console, is_paused, psql
 from procedures import switchover
 
 LISTED = ",".join(POOLERS)
 
 
 class Procedure(switchover.Procedure):
-    lab = VARIANT
+    lab = {"LAB_VARIANTS": "busy pools"}
     by_hand = None
 
     def inputs(self, writer):

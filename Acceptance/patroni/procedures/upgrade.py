@@ -47,7 +47,7 @@ BY_HAND = """
 
 class Procedure(Replacing):
     runbook = "upgrade"
-    lab = {"LAB_POSTGRES": "14"}
+    lab = {"LAB_POSTGRES": "14", "LAB_VARIANTS": "busy"}
     stride = 40
     version = 15
     databases = DATABASES

@@ -62,6 +62,9 @@ def execute(name: str, config: str, context: str, command: str, *arguments: str)
         reason = with_state_of_disk(reason, member)
         explain(reason, *((error.asked, error.answer) if error.asked else (call, seen)))
         return error.status
+    except SystemExit:
+        explain("it had not answered when it was stopped", call, "")
+        raise
     except Exception as error:
         explain(with_state_of_disk(f"{type(error).__name__}: {error}", member), call, "")
         return 2

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-import contextlib
+import http.client
 import os
 import subprocess
 import time
 from collections.abc import Callable
 from typing import TypeVar
 
-from reprise_patroni.refusal import Refusal, require
+from reprise_patroni.refusal import Hopeless, Refusal, require
 
 T = TypeVar("T")
+UNREADABLE = (OSError, ValueError, http.client.HTTPException, subprocess.SubprocessError)
 
 
 def tail(text: str, lines: int = 25) -> str:
@@ -50,23 +51,24 @@ def run(*command: str, env: dict[str, str] | None = None) -> str:
     return done.stdout
 
 
-def insist(act: Callable[[], T], seconds: float) -> T:
-    """Repeats it while it is refused, and finally passes the refusal on."""
-    results: list[T] = []
+def insist(act: Callable[[], T], seconds: float, tries: int = 2) -> T:
+    """Repeats it for that long and at least that often, and then passes its failure on."""
+    began = time.monotonic()
+    while True:
+        try:
+            return act()
+        except (Refusal, *UNREADABLE) as error:
+            tries, waited = tries - 1, time.monotonic() - began
+            if isinstance(error, Hopeless) or (tries < 1 and waited > seconds):
+                raise
+        time.sleep(min(0.05 + waited / 10, 1))
 
-    def succeeds() -> bool:
-        with contextlib.suppress(Refusal):
-            results.append(act())
-        return bool(results)
 
-    return results[0] if wait_for(succeeds, seconds) else act()
-
-
-def wait_for(condition: Callable[[], object], seconds: float) -> bool:
+def wait_for(condition: Callable[[], object], seconds: float, longest_nap: float = 2) -> bool:
     began = time.monotonic()
     while not condition():
         waited = time.monotonic() - began
         if waited > seconds:
             return False
-        time.sleep(min(0.05 + waited / 10, 2))
+        time.sleep(min(0.05 + waited / 10, longest_nap))
     return True

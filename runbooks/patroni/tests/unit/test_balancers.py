@@ -34,6 +34,23 @@ def test_by_its_configuration(configuration, expected):
 
 
 @pytest.mark.parametrize(
+    ("third", "running", "expected"),
+    [
+        ("", "rw,c,2,MAINT,,1,192.0.2.3:5432", ["pg3"]),
+        ("", "", ["pg3"]),
+        ("disabled", "rw,c,2,DOWN,L7STS,1,192.0.2.3:5432", []),
+    ],
+)
+def test_what_runs_counts_for_more_than_its_files(third, running, expected):
+    statistics = f"""# pxname,svname,type,status,check_status,weight,addr
+rw,a,2,UP,L7OK,1,192.0.2.1:5432
+rw,b,2,UP 1/2,L7STS,1,192.0.2.2:5432
+{running}"""
+    configuration = proxy("", "", third) + statistics
+    assert sorted(balancers.unrouted(MEMBERS, "pg1", configuration, "")) == expected
+
+
+@pytest.mark.parametrize(
     ("leader", "third", "expected"),
     [
         ("L7OK", "DOWN,L7STS,1", []),

@@ -5,13 +5,13 @@ from unittest import mock
 
 import test_topology
 
-from reprise_patroni.access.member import Member
+from reprise_patroni.access.member import Member, Remote
 from reprise_patroni.access.pgbouncer import Pooler
 from reprise_patroni.refusal import Hopeless, Refusal
 from reprise_patroni.rollout.base import Rollout
 from reprise_patroni.rollout.routing import Routing
 from reprise_patroni.service import consumers, probes, safeguards
-from reprise_patroni.service.command import RemoteLeader, Service
+from reprise_patroni.service.command import Service
 
 SAFEGUARDS = "automatic failover; reading the DCS"
 
@@ -145,7 +145,7 @@ class Probes(Case):
         self.entries["pg1"]["host"] = "192.0.2.1"
         with (
             mock.patch.multiple(probes, commit=mock.DEFAULT, archive=mock.DEFAULT),
-            mock.patch.object(RemoteLeader, "column", return_value=["pg2", "feed"]),
+            mock.patch.object(Remote, "column", return_value=["pg2", "feed"]),
         ):
             noted = self.on("pg2", Service, "\n\n").working_elsewhere("h2\tPostgreSQL on pg2")
         self.assertEqual(

@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 from collections.abc import Callable
+from subprocess import CompletedProcess
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
@@ -22,8 +23,8 @@ SESSION = (
     "-c synchronous_commit=local -c statement_timeout=0 -c lock_timeout=0"
     " -c default_transaction_read_only=off"
 )
-# Without these, a transfer from a host that has lost power would wait for hours.
-KEEPALIVES = "keepalives_idle=10 keepalives_interval=3 keepalives_count=3"
+# For a host that has lost power. No keepalive is sent while data is unacknowledged, which takes the timeout.
+KEEPALIVES = "keepalives_idle=10 keepalives_interval=3 keepalives_count=3 tcp_user_timeout=20000"
 # What a private server shares with the cluster, and Patroni's defaults.
 SHARED_PARAMETERS = {
     "wal_level": "replica",
@@ -39,6 +40,10 @@ SHARED_PARAMETERS = {
     "shared_preload_libraries": "",
     "dynamic_library_path": "",
 }
+
+
+def psql(login: dict[str, str], command: str, options: str = "") -> CompletedProcess[str]:
+    return attempt("psql", "-XAtqw", f"-d{KEEPALIVES} {options}", "-c", command, env=login)
 
 
 class Member:
@@ -92,11 +97,6 @@ class Member:
         session = {"PGOPTIONS": SESSION, "PGCLIENTENCODING": "SQL_ASCII"}
         return {**self.login(), **session, **chosen}
 
-    def superuser_login(self, leader: Json) -> dict[str, str]:
-        """The login for maintenance, at that `host` and `port`."""
-        address = {"PGHOST": str(leader["host"]), "PGPORT": str(leader.get("port") or 5432)}
-        return {**self.environment(), **address}
-
     def replication_login(self, leader: Json) -> dict[str, str]:
         """The variables for cloning the leader at that `host` and `port`, once it has accepted
         them. Its key in the DCS outlives it."""
@@ -106,12 +106,12 @@ class Member:
         variables = {f"PG{names.get(k, k).upper()}": str(value) for k, value in login.items()}
         path = self.login()["PATH"]
         variables = {**os.environ, **variables, "PATH": path, "PGCONNECT_TIMEOUT": "10"}
-        done = attempt("psql", "-XAtw", "-dreplication=true", "-cIDENTIFY_SYSTEM", env=variables)
+        done = psql(variables, "IDENTIFY_SYSTEM", "replication=true")
         require(done.returncode == 0, f"the leader can't be cloned: {tail(done.stderr)}")
         return variables
 
     def execute(self, statement: str, database: str = "") -> str:
-        done = attempt("psql", "-XAtqw", "-c", statement, env=self.environment(database))
+        done = psql(self.environment(database), statement)
         if done.returncode:
             raise Refusal(f"psql failed: {tail(done.stderr)}", statement)
         return done.stdout.strip()
@@ -141,3 +141,14 @@ class Member:
         dynamic = section(section(self.dynamic_configuration().get("postgresql")).get("parameters"))
         merged = {**SHARED_PARAMETERS, **dynamic, **section(self.postgresql.get("parameters"))}
         return {name: str(value) for name, value in merged.items()}
+
+
+class Remote(Member):
+    """The PostgreSQL at that `host` and `port`, with this member's logins."""
+
+    def __init__(self, member: Member, entry: Json) -> None:
+        super().__init__(member.settings)
+        self.address = {"PGHOST": str(entry["host"]), "PGPORT": str(entry.get("port") or 5432)}
+
+    def login(self) -> dict[str, str]:
+        return {**super().login(), **self.address}

@@ -12,14 +12,14 @@ def split_address(address: object, default_port: int) -> tuple[str, int]:
     return str(address).strip("[]"), default_port
 
 
-def connection_error(address: str, port: int) -> str:
+def connection_error(address: str, port: int, seconds: float = 5) -> str:
     """Why no TCP connection can be made, or nothing."""
     try:
-        socket.create_connection((address, port), 5).close()
+        socket.create_connection((address, port), seconds).close()
     except (OSError, ValueError, OverflowError) as error:
         return getattr(error, "strerror", None) or str(error)
     return ""
 
 
-def is_open(address: str, port: int) -> bool:
-    return not connection_error(address, port)
+def is_open(address: str, port: int, seconds: float = 5) -> bool:
+    return not connection_error(address, port, seconds)

@@ -18,11 +18,10 @@ from reprise_patroni.configuration.review import Reviewing
 from reprise_patroni.configuration.secrecy import may_be_secret
 from reprise_patroni.documents import Json, section
 from reprise_patroni.refusal import Hopeless, Refusal, require
-from reprise_patroni.rollout.base import UNREADABLE
 from reprise_patroni.rollout.pools import Overrun
-from reprise_patroni.rollout.switch import Switching, retry
+from reprise_patroni.rollout.switch import Switching
 from reprise_patroni.rollout.topology import Topology
-from reprise_patroni.system import insist, read
+from reprise_patroni.system import UNREADABLE, insist, read
 
 WRITE_SECONDS = 30
 RELOAD_SECONDS = 5
@@ -94,7 +93,7 @@ class Configuring(Reviewing, Switching):
                 temporary.patch(self.member, {"postgresql": {"pg_hba": None}})
 
         if change.adopts:
-            retry(remove, WRITE_SECONDS)
+            insist(remove, WRITE_SECONDS)
 
     def _patch(self, change: Change) -> tuple[Json, list[str]]:
         return change.patch(self._get("/config"), self._hba_lines() if change.adopts else [])
@@ -116,8 +115,8 @@ class Configuring(Reviewing, Switching):
                 unsent = {}
                 raise Refusal("Patroni does not show the change")
 
-        retry(attempt, min(seconds, WRITE_SECONDS))
-        retry(lambda: self._require_loaded(change), seconds)
+        insist(attempt, min(seconds, WRITE_SECONDS))
+        insist(lambda: self._require_loaded(change), seconds)
 
     def _require_loaded(self, change: Change) -> None:
         """Patroni saves this file after it has written PostgreSQL's, and has had them reloaded."""
@@ -160,18 +159,18 @@ class Configuring(Reviewing, Switching):
         def attempt() -> None:
             # Waits for a server that is starting. One that stays down may need the reload to start.
             with contextlib.suppress(Refusal, *UNREADABLE):
-                retry(self._parameters, seconds)
+                insist(self._parameters, seconds)
             try:
-                retry(applied, RELOAD_SECONDS)
+                insist(applied, RELOAD_SECONDS)
             except Refusal:
                 self._change("POST", "/reload", {})
                 try:
-                    retry(applied, seconds)
+                    insist(applied, seconds)
                 except Refusal as error:
                     raise Refusal(f"{error}. {REWRITE}", error.asked, error.answer) from None
 
         seconds = min(float(patience), WRITE_SECONDS)
-        retry(attempt, float(patience))
+        insist(attempt, float(patience))
 
     def reloaded(self, planned: str) -> None:
         server, values = self._parameters(), self._values(planned)
@@ -202,8 +201,8 @@ class Configuring(Reviewing, Switching):
     def restart_replica(self, planned: str, patience: str, stage: str, direction: str) -> None:
         """At the stage `early`, a limit that the leader has yet to lower is no reason to restart."""
         seconds = float(patience)
-        waiting = retry(lambda: self._waiting(planned, direction), seconds)
-        if not waiting or retry(lambda: self._read().leader.name, seconds) == self._name():
+        waiting = insist(lambda: self._waiting(planned, direction), seconds)
+        if not waiting or insist(lambda: self._read().leader.name, seconds) == self._name():
             return
 
         def lowered() -> list[str]:
@@ -216,8 +215,8 @@ class Configuring(Reviewing, Switching):
         if stage == "early" and waiting == [name for name in waiting if name in lowered()]:
             return
         if stage == "late":
-            retry(leader_has_lowered, seconds)
-        retry(lambda: self.settled(direction), seconds)
+            insist(leader_has_lowered, seconds)
+        insist(lambda: self.settled(direction), seconds)
         self.may_stop("blocking", "false")
         print(f"Restarting for {', '.join(waiting)}", flush=True)
         try:
@@ -227,7 +226,7 @@ class Configuring(Reviewing, Switching):
                 f"{self._name()} did not restart with the changed {', '.join(waiting)}: {error}."
                 " Patroni's log has the reason"
             ) from None
-        retry(lambda: self.settled(direction), seconds)
+        insist(lambda: self.settled(direction), seconds)
 
     def restart_leader(
         self, planned: str, max_lag: str, patience: str, run: str, direction: str
@@ -235,11 +234,11 @@ class Configuring(Reviewing, Switching):
         seconds = float(patience)
         # After a reboot, the watcher of the step before is gone.
         self.watch_pools(run, patience)
-        if retry(lambda: self._read().leader.name, seconds) != self._name():
+        if insist(lambda: self._read().leader.name, seconds) != self._name():
             return
-        if not retry(lambda: self._waiting(planned, direction), seconds):
+        if not insist(lambda: self._waiting(planned, direction), seconds):
             return
-        retry(lambda: self.settled(direction), seconds)
+        insist(lambda: self.settled(direction), seconds)
         cluster = self._read()
         cluster.require_unpaused()
         is_alone = all(
@@ -255,7 +254,7 @@ class Configuring(Reviewing, Switching):
         except Overrun as error:
             # A rollback would only make the clients wait again.
             print(error, file=sys.stderr, flush=True)
-        retry(lambda: self.settled(direction), seconds)
+        insist(lambda: self.settled(direction), seconds)
 
     def _first_leader(self, cluster: Topology, max_lag: int) -> str:
         """Only with that one is everything known to work. Empty if it can't take over."""

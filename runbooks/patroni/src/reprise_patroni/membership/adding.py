@@ -42,8 +42,7 @@ from reprise_patroni.postgres import backrest, places
 from reprise_patroni.postgres.needs import Needs
 from reprise_patroni.refusal import Hopeless, Refusal, require
 from reprise_patroni.replacement import question
-from reprise_patroni.rollout.base import UNREADABLE
-from reprise_patroni.system import insist
+from reprise_patroni.system import UNREADABLE, insist
 
 
 def require_room_for_a_node(kind: str, nodes: list[Voter]) -> None:

@@ -9,7 +9,7 @@ import sys
 import tarfile
 import time
 
-from reprise_patroni.access.member import KEEPALIVES
+from reprise_patroni.access.member import KEEPALIVES, Remote
 from reprise_patroni.postgres import handover, places, swap
 from reprise_patroni.postgres.server import control_data, has_server
 from reprise_patroni.refusal import Refusal, require
@@ -88,7 +88,7 @@ class InPlace(Rejoining):
     def _copy(self, source: Source) -> None:
         try:
             require(not self.plan.cloned, self.plan.cloned)
-            self._convert_replica(self.member.superuser_login(source.address))
+            self._convert_replica(Remote(self.member, source.address).environment())
         except (Refusal, OSError, tarfile.TarError) as error:
             print(
                 f"Cloning, since it can't be upgraded in place: {error}",

@@ -8,14 +8,14 @@ import os
 import sys
 from typing import NamedTuple
 
-from reprise_patroni.access.member import KEEPALIVES
+from reprise_patroni.access.member import KEEPALIVES, psql
 from reprise_patroni.documents import Json
 from reprise_patroni.postgres import backrest, carry, places, swap
 from reprise_patroni.postgres.server import private_server, require_no_server
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement.base import Look
 from reprise_patroni.replacement.outage import Outage
-from reprise_patroni.system import attempt, insist, run, tail, wait_for
+from reprise_patroni.system import insist, run, tail, wait_for
 
 # After that long without a primary, the operator should hear of it.
 ABSENCE_SECONDS = 60
@@ -37,7 +37,7 @@ class Origin(NamedTuple):
 
     def leads_at(self, login: dict[str, str]) -> bool:
         def ask(command: str) -> str:
-            done = attempt("psql", "-XAtw", "-dreplication=true", "-c", command, env=login)
+            done = psql(login, command, "replication=true")
             # Status 2 is a failed connection. A server that lacks the timeline causes 1.
             require(done.returncode != 2, f"the leader can't be cloned: {tail(done.stderr)}")
             return done.stdout

@@ -10,6 +10,7 @@ import sys
 import yaml
 
 from reprise_patroni import releases
+from reprise_patroni.access.member import Remote, psql
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.postgres import backrest, carry, places
 from reprise_patroni.postgres.needs import Needs
@@ -24,7 +25,7 @@ from reprise_patroni.replacement.base import (
     usual_bin_dirs,
 )
 from reprise_patroni.replacement.indexes import stale_indexes
-from reprise_patroni.system import attempt, read, tail
+from reprise_patroni.system import read, tail
 
 PROGRAMS = "postgres initdb pg_ctl pg_upgrade pg_controldata pg_basebackup psql vacuumdb".split()
 CATALOG_SIZE = """SELECT sum(pg_total_relation_size(oid)) FROM pg_class WHERE relkind = 'r'
@@ -101,8 +102,8 @@ class UpgradePlan(Replacement):
             return "it does not replay at once"
         if self.plan.version < 15 and any(one.kind == "tablespace" for one in self.places):
             return "before version 15, pg_upgrade gives tablespaces new OIDs"
-        login = member.superuser_login(self._look().source)
-        done = attempt("psql", "-XAtwc", "SELECT pg_read_binary_file('PG_VERSION')", env=login)
+        login = Remote(member, self._look().source).environment()
+        done = psql(login, "SELECT pg_read_binary_file('PG_VERSION')")
         if done.returncode:
             print(tail(done.stderr), file=sys.stderr)
             return "its superuser can't log in to the primary"

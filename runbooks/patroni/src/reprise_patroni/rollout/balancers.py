@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import csv
 import re
-import urllib.request
 from collections.abc import Iterator
 from typing import NamedTuple
 from urllib.parse import urlsplit
@@ -49,18 +48,26 @@ def unrouted(members: list[Json], own: str, configuration: str, pages: str) -> d
         for one in members
     }
     port = urlsplit(leader["api_url"]).port or 0
+    files, _, statistics = configuration.partition("# pxname,")
+    # The files lack what was changed at run time, and may await a reload.
+    running, leading = reported("pxname," + statistics), places[leader["name"]]
     proxies = [
-        (f"HAProxy's {name} on {own}", found) for name, found in configured(configuration, port)
+        (f"HAProxy's {name} on {own}", usable(running.get(name, []), leading) or found)
+        for name, found in configured(files, port)
     ]
     for page in pages.replace(",", " ").split():
-        listed = list(reported(fetch(page), places[leader["name"]]))
+        listed = [
+            (name, usable(servers, leading))
+            for name, servers in reported(fetch(page)).items()
+            if follows(servers, leading)
+        ]
         require(listed, f"{page} shows no proxy whose only server that is up is {leader['name']}")
         proxies += [(f"HAProxy's {name} at {host_of(page)}", found) for name, found in listed]
     return {
         name: proxy
         for proxy, servers in proxies
         for name, place in places.items()
-        if servers & places[leader["name"]] and not servers & place
+        if servers & leading and not servers & place
     }
 
 
@@ -90,6 +97,8 @@ def fetch(page: str) -> str:
     require(
         re.match(r"https?://[^@]+$", page), "each entry of haproxies must be a URL without a login"
     )
+    import urllib.request  # Slow, and seldom needed.
+
     url = page.removesuffix(";csv") + "/" * (not urlsplit(page).path) + ";csv"
     try:
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
@@ -100,8 +109,8 @@ def fetch(page: str) -> str:
         raise Refusal(f"{url} can't be read: {error}") from None
 
 
-def reported(text: str, leader: set[str]) -> Iterator[tuple[str, set[str]]]:
-    """From the statistics: the servers of each proxy in which only the leader is up."""
+def reported(text: str) -> dict[str, list[Server]]:
+    """The servers of each proxy, from HAProxy's statistics."""
     proxies: dict[str, list[Server]] = {}
     for row in csv.DictReader(text.removeprefix("# ").splitlines(), restval=""):
         if row.get("type") == "2":
@@ -109,8 +118,16 @@ def reported(text: str, leader: set[str]) -> Iterator[tuple[str, set[str]]]:
             check = row.get("check_status", "").removeprefix("* ")
             server = Server(host, row["status"], check, row.get("weight", ""))
             proxies.setdefault(row["pxname"], []).append(server)
-    for name, servers in proxies.items():
-        up = [one for one in servers if one.status.startswith("UP")]
-        # A proxy for one fixed server does not follow the leader.
-        if up and len(servers) > 1 and all(one.host in leader for one in up):
-            yield name, {one.host for one in servers if one.could_replace(up[0])}
+    return proxies
+
+
+def follows(servers: list[Server], leader: set[str]) -> bool:
+    """Only the leader is up, and it is not the one fixed server."""
+    up = [one.host for one in servers if one.status.startswith("UP")]
+    return bool(up) and len(servers) > 1 and leader.issuperset(up)
+
+
+def usable(servers: list[Server], leader: set[str]) -> set[str]:
+    """Those that would get clients as the leader. None if the present one is not recognized."""
+    present = next((one for one in servers if one.host in leader), None)
+    return {one.host for one in servers if present and one.could_replace(present)}

@@ -6,7 +6,6 @@ Its survey has a line "HOST ROLE JSON" for each host, from `identify` at the sta
 from __future__ import annotations
 
 import contextlib
-import http.client
 import json
 import os
 import re
@@ -15,14 +14,13 @@ import subprocess
 from functools import cached_property
 from urllib.parse import urlsplit
 
-from reprise_patroni.access.member import Member
+from reprise_patroni.access.member import Member, Remote
 from reprise_patroni.documents import Json, lookup, section
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.topology import Leaderless, Topology
-from reprise_patroni.system import insist
+from reprise_patroni.system import UNREADABLE, insist
 
 SETTLING_SECONDS = 5
-UNREADABLE = (OSError, ValueError, http.client.HTTPException, subprocess.SubprocessError)
 INTERRUPTED = """
     SELECT 'Transactions older than a minute will be aborted: ' || count(*) || '.'
     FROM pg_stat_activity WHERE backend_type = 'client backend'
@@ -122,6 +120,10 @@ class Rollout:
             cluster.unrouted.update(facts.get("unrouted", {}))
         self.seen = cluster.summary()
         return cluster
+
+    def _leader(self, cluster: Topology) -> Member:
+        is_here = cluster.leader.name == self._name()
+        return self.member if is_here else Remote(self.member, cluster.leader.entry)
 
     def _name(self) -> str:
         return self._own_name

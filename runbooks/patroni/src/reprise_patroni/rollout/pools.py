@@ -17,16 +17,17 @@ from functools import cached_property
 
 from reprise_patroni.access import temporary
 from reprise_patroni.access.console import Console, at_once
+from reprise_patroni.access.member import psql
+from reprise_patroni.access.network import is_open
 from reprise_patroni.access.pgbouncer import Pooler
 from reprise_patroni.access.psql import Unanswered
 from reprise_patroni.documents import lookup
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement.question import naming
 from reprise_patroni.rollout import watcher
-from reprise_patroni.rollout.base import UNREADABLE
 from reprise_patroni.rollout.routing import Routing, Unrouted
 from reprise_patroni.rollout.settling import Settling
-from reprise_patroni.system import attempt, insist, wait_for
+from reprise_patroni.system import UNREADABLE, insist, wait_for
 
 NOTE = "paused_pools"
 NOTE_SECONDS = 20
@@ -156,6 +157,7 @@ class Pausing(Routing):
             return
         # It shortens the one that the clients wait for.
         self._ask_leader("CHECKPOINT")
+        former = self._read().leader.entry
         timer = threading.Timer(self._max_pause, self._give_up)
         try:
             temporary.change(self.member, run, NOTE, uuid.uuid4().hex)
@@ -167,6 +169,9 @@ class Pausing(Routing):
             holds = Settling(self._leads).holds
 
             def resume_when_routed(pooler: Pooler) -> None:
+                # HAProxy's `option redispatch` passes over a stopped server that it has not dropped yet.
+                left = began + self._max_pause / 2 - time.monotonic()
+                wait_for(lambda: is_open(former["host"], former.get("port", 5432), 1), left, 0.05)
                 while timer.is_alive() and not self._leads_on(pooler, holds, known[pooler]):
                     time.sleep(0.05)
                 # Its clients need not wait for a slower one. `_resume` reports a failure.
@@ -210,10 +215,7 @@ class Pausing(Routing):
 
     def _ask_leader(self, statement: str) -> None:
         """For what only saves time: the leader may refuse a remote login."""
-        entry = self._read().leader.entry
-        is_here = entry["name"] == self._name()
-        login = self.member.environment() if is_here else self.member.superuser_login(entry)
-        attempt("psql", "-XAtqwc", statement, env=login)
+        psql(self._leader(self._read()).environment(), statement)
 
     def _drain(self, pooler: Pooler) -> None:
         seconds = self._max_pause * DRAIN_SHARE

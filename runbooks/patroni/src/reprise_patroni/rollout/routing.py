@@ -15,10 +15,10 @@ from reprise_patroni.access.psql import Row
 from reprise_patroni.documents import lookup
 from reprise_patroni.membership.voters import aliases, host_of
 from reprise_patroni.refusal import Refusal, require
-from reprise_patroni.rollout.base import UNREADABLE, Rollout
+from reprise_patroni.rollout.base import Rollout
 from reprise_patroni.rollout.settling import Settling
 from reprise_patroni.rollout.topology import Topology
-from reprise_patroni.system import insist
+from reprise_patroni.system import UNREADABLE, insist
 
 RETRY_SECONDS = 0.3
 

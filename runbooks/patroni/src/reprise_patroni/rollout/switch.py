@@ -4,18 +4,14 @@ from __future__ import annotations
 
 import contextlib
 import json
-import time
-from collections.abc import Callable, Iterator
-from typing import TypeVar
+from collections.abc import Iterator
 
 from reprise_patroni.access import temporary
-from reprise_patroni.refusal import Hopeless, Refusal
-from reprise_patroni.rollout.base import UNREADABLE
+from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.pools import Overrun, Pausing
 from reprise_patroni.rollout.topology import Leaderless
-from reprise_patroni.system import insist, wait_for
+from reprise_patroni.system import UNREADABLE, insist, wait_for
 
-T = TypeVar("T")
 COUNT = "synchronous_node_count"
 PATCH_SECONDS = 10
 ROUTE_SECONDS = 20
@@ -23,17 +19,6 @@ ROUTE_SECONDS = 20
 END_SENDERS = """SELECT pg_terminate_backend(pid), pg_sleep(0.3), pg_terminate_backend(pid)
     FROM pg_stat_replication WHERE NOT '{spared}'::jsonb ? application_name
     AND ('{members}'::jsonb ? application_name OR reply_time < now() - interval '15 seconds')"""
-
-
-def retry(attempt: Callable[[], T], seconds: float) -> T:
-    began = time.monotonic()
-    while True:
-        try:
-            return attempt()
-        except (Refusal, *UNREADABLE) as error:
-            if isinstance(error, Hopeless) or time.monotonic() > began + seconds:
-                raise
-        time.sleep(min(0.2 + (time.monotonic() - began) / 10, 1))
 
 
 class Switching(Pausing):
@@ -73,7 +58,7 @@ class Switching(Pausing):
             cluster.successor(wanted, int(max_lag))
 
     def switch_back(self, former: str, max_lag: str, patience: str, run: str = "") -> None:
-        leader = retry(self.present_leader, float(patience))
+        leader = insist(self.present_leader, float(patience))
         if leader != former:
             self.switch(leader, former, max_lag, patience, run, is_return=True)
 
@@ -88,11 +73,11 @@ class Switching(Pausing):
     ) -> None:
         """Patroni refuses unless `former` still leads, so this never switches twice."""
         seconds = float(patience)
-        if retry(self.present_leader, seconds) != former:
+        if insist(self.present_leader, seconds) != former:
             self.replaced(former, wanted)
             return
         try:
-            name = retry(lambda: self._read().successor(wanted, int(max_lag)).name, seconds)
+            name = insist(lambda: self._read().successor(wanted, int(max_lag)).name, seconds)
         except Leaderless:
             raise
         except Refusal as error:
@@ -101,7 +86,7 @@ class Switching(Pausing):
             self._hand_over(former, name, patience, run, is_return)
         except Overrun:
             # No route leads to a member that is still being promoted.
-            retry(self.present_leader, seconds)
+            insist(self.present_leader, seconds)
             if is_return or wait_for(self._is_routed, ROUTE_SECONDS):
                 raise
             self.switch_back(former, max_lag, patience, run)
@@ -121,8 +106,10 @@ class Switching(Pausing):
                 print(text, flush=True)
                 # Patroni stops waiting after 20 s, and a checkpoint can take longer.
                 if "unknown" in text:
-                    retry(lambda: self.replaced(former, ""), seconds)
-            retry(lambda: self.replaced(former, ""), seconds if status == 200 else min(seconds, 30))
+                    insist(lambda: self.replaced(former, ""), seconds)
+            insist(
+                lambda: self.replaced(former, ""), seconds if status == 200 else min(seconds, 30)
+            )
 
     def _end_dead_senders(self, successor: str) -> None:
         """The leader's shutdown would wait for them for up to wal_sender_timeout, without any writes.
@@ -147,7 +134,7 @@ class Switching(Pausing):
             if cluster.is_asynchronous(name):
                 print(f"{COUNT} was {json.dumps(cluster.config.get(COUNT))}", flush=True)
                 temporary.change(self.member, run, COUNT, len(cluster.replicas))
-                retry(is_chosen, seconds)
+                insist(is_chosen, seconds)
             yield
         finally:
             # Otherwise the next step does it, from whichever member can.

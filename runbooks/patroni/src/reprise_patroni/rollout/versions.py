@@ -9,7 +9,6 @@ import os
 from reprise_patroni.postgres.needs import Needs
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.base import Rollout, dotted, numbered
-from reprise_patroni.service.command import RemoteLeader
 
 
 class Versions(Rollout):
@@ -24,9 +23,7 @@ class Versions(Rollout):
     def needs(self) -> str:
         """The leader's, unless it is outside the run and admits no other member."""
         with contextlib.suppress(Refusal):
-            cluster = self._read()
-            if cluster.leader.name != self._name():
-                return json.dumps(Needs.of(RemoteLeader(self.member, cluster)))
+            return json.dumps(Needs.of(self._leader(self._read())))
         return json.dumps(Needs.of(self.member))
 
     def provides(self, needs: str) -> None:

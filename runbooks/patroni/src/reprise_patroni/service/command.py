@@ -7,75 +7,24 @@ what worked is for the whole cluster, so it still applies after a change of lead
 from __future__ import annotations
 
 import contextlib
-import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterator
 from functools import partial
-from urllib.parse import quote, unquote
+from urllib.parse import quote
 
 from reprise_patroni.access.member import Member
-from reprise_patroni.access.pgbouncer import Pooler, poolers
+from reprise_patroni.access.pgbouncer import poolers
 from reprise_patroni.membership.voters import aliases
-from reprise_patroni.refusal import Hopeless, Refusal
-from reprise_patroni.rollout.base import UNREADABLE, Rollout
-from reprise_patroni.rollout.switch import retry
+from reprise_patroni.refusal import Refusal
+from reprise_patroni.rollout.base import Rollout
 from reprise_patroni.rollout.topology import Leaderless, Topology
 from reprise_patroni.service import consumers, losses, probes, safeguards
 from reprise_patroni.service.consumers import CONSUMER, MOVABLE, SLOT
 from reprise_patroni.service.notes import MEMBER, SEPARATOR, labels, plain, removed
-from reprise_patroni.system import insist
+from reprise_patroni.service.probes import POOLED, Probe, demand, noted, through
+from reprise_patroni.system import UNREADABLE, insist
 
-POOLED = re.compile(r"(?:queries|writes) to (\S+)")
 UNARCHIVED = "not: archiving"
 SETTLING_SECONDS = 20
-RETRY_SECONDS = 0.5
-
-Probe = tuple[str, Callable[[], None]]
-
-
-def works(probe: Callable[[], None]) -> bool:
-    """A single failure, such as a refused login at a peak, must not excuse a later outage."""
-    with contextlib.suppress(Refusal):
-        probe()
-        return True
-    with contextlib.suppress(Refusal):
-        retry(probe, RETRY_SECONDS)
-        return True
-    return False
-
-
-def noted(candidates: Iterable[Probe]) -> list[str]:
-    return [label if works(probe) else f"not: {label}" for label, probe in candidates]
-
-
-def demand(candidates: Iterable[Probe], wanted: set[str]) -> None:
-    for label, probe in candidates:
-        try:
-            if label in wanted:
-                probe()
-        except Refusal as error:
-            kind = Hopeless if isinstance(error, Hopeless) else Refusal
-            reason = f"{label} worked before this run, but now: {error}"
-            raise kind(reason, error.asked, error.answer) from None
-
-
-def through(member: Member, pooler: Pooler, place: str, worked: str) -> Iterator[Probe]:
-    """Afterwards the databases come from `worked`, since the pooler may no longer list them."""
-    earlier = {match[1] for label in labels(worked) if (match := POOLED.match(label))}
-    names = sorted(map(unquote, earlier)) if worked else probes.databases_of(member, pooler)
-    for kind in ["queries"] if pooler.is_beside_member(member) else ["queries", "writes"]:
-        for name in names:
-            probe = partial(probes.query_through, member, pooler, name, kind == "writes")
-            yield f"{kind} to {quote(name)}{place} through {pooler}", probe
-
-
-class RemoteLeader(Member):
-    def __init__(self, member: Member, cluster: Topology) -> None:
-        super().__init__(member.settings)
-        entry = cluster.leader.entry
-        self.address = {"PGHOST": str(entry["host"]), "PGPORT": str(entry.get("port") or 5432)}
-
-    def login(self) -> dict[str, str]:
-        return {**super().login(), **self.address}
 
 
 class Service(Rollout):
@@ -91,7 +40,7 @@ class Service(Rollout):
         poolers(self.listed, self.address)
         if self.member.get("/patroni").get("state") != "running":
             return ""
-        return retry(self._working, SETTLING_SECONDS)
+        return insist(self._working, SETTLING_SECONDS)
 
     def _working(self) -> str:
         cluster, found = self._read(), [MEMBER + plain(self._name())]
@@ -105,10 +54,6 @@ class Service(Rollout):
         """What is switched off is not broken."""
         is_off = UNARCHIVED in found and self.member.execute("SHOW archive_mode") == "off"
         return SEPARATOR.join(one for one in found if not (is_off and one == UNARCHIVED))
-
-    def _leader(self, cluster: Topology) -> Member:
-        is_here = cluster.leader.name == self._name()
-        return self.member if is_here else RemoteLeader(self.member, cluster)
 
     def _readers(self, cluster: Topology) -> list[str]:
         leader, members = self._leader(cluster), {one.name for one in cluster.members}
@@ -158,7 +103,7 @@ class Service(Rollout):
         return "\n".join(f"Warning: {text}" for text in found)
 
     def working_elsewhere(self, worked: str) -> str:
-        cluster = retry(self._read, SETTLING_SECONDS)
+        cluster = insist(self._read, SETTLING_SECONDS)
         try:
             found = noted(self._remote_probes(cluster, worked))
         except Leaderless:
@@ -172,7 +117,7 @@ class Service(Rollout):
         return self._note(found)
 
     def kept(self, worked: str, seconds: str = "0") -> None:
-        retry(lambda: self._kept(worked), float(seconds))
+        insist(lambda: self._kept(worked), float(seconds), tries=1)
 
     def intact(self, worked: str) -> None:
         """The disk comes first, to explain other losses; and last, since the WAL switch may fill it."""
@@ -242,7 +187,7 @@ class Service(Rollout):
             and not cluster.is_standby
             and self._speaks_for_leader(cluster, worked)
         ):
-            leader = RemoteLeader(self.member, cluster)
+            leader = self._leader(cluster)
             yield "commits", partial(probes.commit, leader)
             yield "archiving", partial(probes.archive, leader)
 

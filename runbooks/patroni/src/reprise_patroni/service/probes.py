@@ -3,14 +3,20 @@
 from __future__ import annotations
 
 import contextlib
+import re
 import uuid
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
+from urllib.parse import quote, unquote
 
 from reprise_patroni.access.member import Member
 from reprise_patroni.access.pgbouncer import Pooler
 from reprise_patroni.access.psql import Unanswered, ask
-from reprise_patroni.refusal import Refusal, require
-from reprise_patroni.system import wait_for
+from reprise_patroni.refusal import Hopeless, Refusal, require
+from reprise_patroni.service.notes import labels
+from reprise_patroni.system import insist, wait_for
 
+RETRY_SECONDS = 0.5
 COMMIT_SECONDS = 10
 ARCHIVE_SECONDS = 20
 MOST_DATABASES = 5
@@ -19,6 +25,42 @@ WRITE = "SELECT lo_unlink(lo_create(0)), current_setting('transaction_read_only'
 ARCHIVER = """SELECT archived_count, failed_count,
     (SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name ~ 'ready$') AS waiting FROM pg_stat_archiver"""
 RECOVERS = "SELECT pg_is_in_recovery() AS recovers"
+POOLED = re.compile(r"(?:queries|writes) to (\S+)")
+
+Probe = tuple[str, Callable[[], None]]
+
+
+def works(probe: Callable[[], None]) -> bool:
+    """A single failure, such as a refused login at a peak, must not excuse a later outage."""
+    with contextlib.suppress(Refusal):
+        insist(probe, RETRY_SECONDS)
+        return True
+    return False
+
+
+def noted(candidates: Iterable[Probe]) -> list[str]:
+    return [label if works(probe) else f"not: {label}" for label, probe in candidates]
+
+
+def demand(candidates: Iterable[Probe], wanted: set[str]) -> None:
+    for label, probe in candidates:
+        try:
+            if label in wanted:
+                probe()
+        except Refusal as error:
+            kind = Hopeless if isinstance(error, Hopeless) else Refusal
+            reason = f"{label} worked before this run, but now: {error}"
+            raise kind(reason, error.asked, error.answer) from None
+
+
+def through(member: Member, pooler: Pooler, place: str, worked: str) -> Iterator[Probe]:
+    """Afterwards the databases come from `worked`, since the pooler may no longer list them."""
+    earlier = {match[1] for label in labels(worked) if (match := POOLED.match(label))}
+    names = sorted(map(unquote, earlier)) if worked else databases_of(member, pooler)
+    for kind in ["queries"] if pooler.is_beside_member(member) else ["queries", "writes"]:
+        for name in names:
+            probe = partial(query_through, member, pooler, name, kind == "writes")
+            yield f"{kind} to {quote(name)}{place} through {pooler}", probe
 
 
 def commit(member: Member) -> None:
