@@ -77,7 +77,9 @@ def troubles(c: Cluster, due: list[MemberFacts], before: list[str]) -> Iterator[
 
 def amiss(c: Cluster) -> str:
     reached, failover = c.where(lambda m: m.is_reached), failover_of(c)
-    names = [f"absent:{m.name}" for m in c.members if m not in reached] + obstacles(c, reached)
+    names = [f"absent:{m.name}" for m in c.members if m not in reached]
+    # It is no fault of a leader that it is not a replica.
+    names += obstacles(c, [m for m in reached if m not in c.leaders or m.get(Facts.nofailover)])
     names += ["failover"] * (not failover.candidates)
     return " ".join(names + [one.name for one in troubles(c, reached, names)])
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, field
 
 from reprise_patroni.refusal import Refusal
@@ -67,7 +68,8 @@ class Reading:
             return [text for kind, _, text in lines if kind == label]
 
         if done.returncode or said("damage"):
-            error, _, statement = done.stderr.partition("STATEMENT:")
+            # psql quotes the statement that has failed, and then the one that has generated it.
+            error, statement, *_ = re.split(r"psql:\S+ STATEMENT: +", done.stderr) + [""]
             cause = error.partition("ERROR:")[2].partition("\n")[0].strip() or tail(error, 3)
             what = "; ".join(said("damage")[:5]) or cause
             # The classes of errors for files, and for corruption.

@@ -10,10 +10,11 @@ import shlex
 from collections.abc import Iterator
 
 from reprise_patroni.access.member import SHARED_PARAMETERS, Member
+from reprise_patroni.access.psql import reason_in
 from reprise_patroni.postgres.server import control_data, private_server
 from reprise_patroni.refusal import Refusal, require
 from reprise_patroni.replacement.base import RECENT_PARAMETERS
-from reprise_patroni.system import attempt, read, run, tail
+from reprise_patroni.system import attempt, read, tail
 from reprise_patroni.verification.archive import Backup, Segments
 from reprise_patroni.verification.relations import Reading
 
@@ -103,7 +104,10 @@ class Trial:
         return {**login, "PGHOST": self.home, "PGPORT": "5432", "PGCLIENTENCODING": "UTF8"}
 
     def ask(self, statement: str, database: str = "") -> str:
-        return run(f"{self.bin_dir}/psql", "-XAtqwc", statement, env=self._login(database)).strip()
+        done = attempt(f"{self.bin_dir}/psql", "-XAtqwc", statement, env=self._login(database))
+        if done.returncode:
+            raise Refusal(f"on the recovered data: {reason_in(done.stderr)}", statement)
+        return done.stdout.strip()
 
     def count(self) -> tuple[int, int]:
         """The databases, each of which must accept a login, and their tables."""
