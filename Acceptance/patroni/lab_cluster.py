@@ -165,6 +165,12 @@ class Cluster:
         assert "reprise resume" not in " ".join(text.split()).partition(reason)[2], text
         return text
 
+    def diagnosis(self):
+        """The JSON document of a new one."""
+        self.start("diagnose", status=None)
+        report = json.loads(self.reprise("report", "diagnose", "--format=json").stdout)
+        return next(json.loads(one["value"]) for one in report["outputs"] if one["name"] == "json")
+
     def events(self, name):
         history = self.reprise("history", name, "--events", "--json").stdout
         return [json.loads(line) for line in history.splitlines()]

@@ -32,7 +32,9 @@ class Replacing(Base):
 
     def assert_healthy(self):
         assert not any(self.cluster.each("pause"))
-        self.cluster.start("diagnose")
+        # Some of the busy lab's clients fail on purpose.
+        found = self.cluster.diagnosis()
+        assert found["clusterHealthy"], found
 
     def state(self):
         """What a rollback must restore on every member."""

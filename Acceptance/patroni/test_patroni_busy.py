@@ -1,12 +1,12 @@
 """Other people's work neither fails a procedure nor hides in a diagnosis."""
 
-import json
 import os
 import re
 import shlex
 
 import pytest
 from lab_cluster import BUSY, LAB, eventually, run, said
+from pools import VARIANT, Bench
 
 pytestmark = pytest.mark.soak
 ROUNDS = int(os.environ.get("ROUNDS", 20))
@@ -62,6 +62,29 @@ def test_a_broken_archive_is_refused_and_then_named_in_the_question(cluster):
         assert cluster.leader() != "pg1"
 
 
+def test_a_rollback_that_would_lose_a_slot_must_be_told_to(cluster):
+    with cluster.running(BUSY):
+        cluster.configure(ignore_slots=[{"name": "audit"}])
+        cluster.start("switchover", candidate="pg2")
+        cluster.sql("pg2", "SELECT pg_create_logical_replication_slot('audit', 'test_decoding')")
+        done = cluster.reprise("rollback", "switchover", "--yes", status=1)
+        text = done.stdout + done.stderr
+        assert "audit would be lost" in said(text) and cluster.leader() == "pg2"
+        skip = re.search(r"reprise (.*--skip-rollback.*?) --state", text)[1]
+        cluster.reprise(*shlex.split(skip), "--yes", status=None)
+        assert cluster.leader() == "pg1"
+
+
+def test_a_dead_members_pgbouncer_does_not_hold_up_a_switchover(cluster):
+    with cluster.running(VARIANT), Bench(cluster, ["pg2"]) as bench:
+        run(LAB, "lose", "pg3")
+        cluster.hosts.remove("pg3")
+        assert "PgBouncer at pg2:6432 holds" in cluster.start("switchover", pgbouncers="pg2,pg3")
+        cluster.rest("pg2", "/primary")
+        eventually(lambda: "pg3" not in cluster.rest("pg2", "/patroni"))
+        bench.wait()
+
+
 def test_a_dead_member_does_not_hold_up_a_switchover(cluster):
     with cluster.running(BUSY):
         cluster.configure(postgresql={"parameters": {"wal_sender_timeout": "10min"}})
@@ -94,8 +117,6 @@ def test_a_clone_does_not_inherit_the_leaders_past(cluster):
         cluster.on("pg2", "patronictl", "reinit", "main", "pg3", "--force", "--wait")
         cluster.leader()
         cluster.on("pg3", "grep", "-r", "selected new timeline", log_of(cluster))
-        cluster.start("diagnose", status=None)
-        report = json.loads(cluster.reprise("report", "diagnose", "--format=json").stdout)
-        [document] = [json.loads(o["value"]) for o in report["outputs"] if o["name"] == "json"]
+        document = cluster.diagnosis()
         assert [e["host"] for e in document["recent"] if e["kind"] == "promoted"] == ["pg2"]
         assert "pg3" not in [e["host"] for e in document["recent"] if e["kind"] == "error"]

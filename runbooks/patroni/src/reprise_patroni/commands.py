@@ -97,10 +97,7 @@ PROGRAMS = {
         "Service",
         (
             (SERVICE, "working working_elsewhere kept intact serves lost absent"),
-            (
-                "pg_replication_slots, the archiver's queue, and each PgBouncer's dns_max_ttl",
-                "foresee",
-            ),
+            ("pg_replication_slots, the archiver's queue, dns_max_ttl", "foresee foresee_return"),
         ),
     ),
     "switch": Program(

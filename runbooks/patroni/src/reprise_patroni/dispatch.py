@@ -55,9 +55,8 @@ def execute(name: str, config: str, context: str, command: str, *arguments: str)
         sys.stdout.flush()
         sys.stdout.buffer.write(result.encode(errors="surrogateescape"))
     except Refusal as error:
-        reason = (
-            with_state_of_dcs(str(error), member) if isinstance(error, Leaderless) else str(error)
-        )
+        is_leaderless = isinstance(error, Leaderless)
+        reason = with_state_of_dcs(str(error), member) if is_leaderless else str(error)
         seen = getattr(commands, "seen", "") if call == CLUSTER else ""
         reason = with_state_of_disk(reason, member)
         explain(reason, *((error.asked, error.answer) if error.asked else (call, seen)))

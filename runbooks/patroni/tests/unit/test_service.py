@@ -225,6 +225,29 @@ class Losses(Case):
             self.foresee("pg1", "the logical slot orders", may_stop="archiving")
         self.foresee("pg1", "the logical slot orders", may_stop="orders")
 
+    def test_a_slot_counts_that_is_newer_than_the_probes(self):
+        self.slots.return_value = {"orders": self.SLOT}
+        with self.refused("orders would be lost"):
+            self.foresee("pg1")
+
+    def test_a_leader_that_can_not_be_examined_must_be_named(self):
+        self.entries["pg1"]["host"] = "192.0.2.1"
+        self.slots.side_effect = Refusal("no pg_hba.conf entry")
+        worked = "h2\tPostgreSQL on pg2; not: commits; not: archiving"
+        with self.refused("pg1 can't be examined.*may_stop=pg1"):
+            self.on("pg2", Service, "\n\n").foresee(worked, "30")
+        self.on("pg2", Service, "\npg1\n").foresee(worked, "30")
+
+    def test_a_rollback_is_refused_only_if_it_would_change_the_leader(self):
+        self.slots.return_value = {"orders": self.SLOT}
+        service, worked = self.on("pg1", Service, "\n\n"), "h1\tPostgreSQL on pg1"
+        service.member.execute = lambda query: "0"
+        with self.refused("orders would be lost.*skip this rollback"):
+            service.foresee_return(worked, "pg2")
+        service.foresee_return(worked, "pg1")
+        self.entries["pg1"]["role"] = "replica"
+        service.foresee_return(worked, "pg2")
+
     def test_a_replica_that_may_lead_needs_a_copy_that_advances(self):
         noted = "a copy of the slot orders"
         for slots in ({}, {"orders": self.SLOT}):
@@ -242,7 +265,11 @@ class Losses(Case):
         self.assertIn("pg_drop_replication_slot('orders')", warning)
 
     def test_wal_that_waits_is_lost_only_if_archiving_is_broken(self):
+        archive = self.patch(probes, "archive")
         self.foresee("pg1", "archiving", unarchived="3")
+        archive.side_effect = Refusal("it has broken since the probes")
+        with self.refused("3 WAL files"):
+            self.foresee("pg1", "archiving", unarchived="3")
         with self.refused("3 WAL files.*may_stop=archiving"):
             self.foresee("pg1", "not: archiving", unarchived="3")
         self.foresee("pg1", "not: archiving", may_stop="archiving", unarchived="3")

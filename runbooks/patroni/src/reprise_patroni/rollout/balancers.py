@@ -78,12 +78,8 @@ def configured(text: str, port: int) -> Iterator[tuple[str, set[str]]]:
         defaults = block if block.startswith("defaults") else defaults
         asks_patroni = re.search(rf"\bport\s+{port}\b", defaults + block)
         servers = re.findall(r"(?m)^\s*server\s+\S+\s+(\S+)(.*)", block)
-        if (
-            servers
-            and asks_patroni
-            and not FOR_READERS.search(block)
-            and "server-template" not in block
-        ):
+        is_for_writes = asks_patroni and not FOR_READERS.search(block)
+        if servers and is_for_writes and "server-template" not in block:
             proxies.append((block.split()[1], servers))
     for name, servers in proxies:
         hosts = {host_of(address) for address, options in servers if not UNUSED.search(options)}
@@ -100,10 +96,9 @@ def fetch(page: str) -> str:
     import urllib.request  # Slow, and seldom needed.
 
     url = page.removesuffix(";csv") + "/" * (not urlsplit(page).path) + ";csv"
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
-            url, timeout=10
-        ) as response:
+        with opener.open(url, timeout=10) as response:
             return str(response.read(MOST_BYTES).decode(errors="replace"))
     except (OSError, ValueError) as error:
         raise Refusal(f"{url} can't be read: {error}") from None

@@ -140,14 +140,11 @@ class Rollout:
         return section(json.loads(text))
 
     def _change(self, method: str, path: str, body: Json) -> tuple[int, str]:
-        print(method, path, json.dumps(body), flush=True)
+        call = f"{method} {path} {json.dumps(body)}"
+        print(call, flush=True)
         status, text = self.member.api().request(method, path, json.dumps(body))
         if status >= 300 and status != 503:
-            raise Refusal(
-                f"Patroni refused: {text}",
-                f"{method} {path} {json.dumps(body)}",
-                f"status {status}",
-            )
+            raise Refusal(f"Patroni refused: {text}", call, f"status {status}")
         return status, text
 
     def _output(self, *command: str) -> str:

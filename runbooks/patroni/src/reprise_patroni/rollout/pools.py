@@ -61,11 +61,8 @@ class Pausing(Routing):
             return beside
         names = ", ".join(map(str, self._poolers))
         text = f"PgBouncer at {names} holds its clients for at most {self._max_pause:.0f} s."
-        own = {(m.get("host"), str(m.get("port"))) for m in self._get("/cluster")["members"]}
-        routes = {
-            route for pooler in self._poolers for route in self._survey_routes(pooler).leading
-        }
-        if fixed := sorted(str(r) for r in routes if (r.host, r.port) in own):
+        routes = {one for pooler in self._poolers for one in self._survey_routes(pooler).leading}
+        if fixed := sorted(map(str, filter(self._is_direct, routes))):
             text += f" It connects to {fixed[0]} itself: something must point it to a new leader."
         return f"{text} {beside}".strip()
 
@@ -142,13 +139,8 @@ class Pausing(Routing):
             known = {pooler: self._survey_routes(pooler) for pooler in self._poolers}
         except Refusal as error:
             # With auth_query, a PgBouncer that has no route admits nobody to its console.
-            if not (
-                is_return
-                and (
-                    isinstance(error, Unrouted)
-                    or not all(one.processes for one in self._consoles.values())
-                )
-            ):
+            is_open_to_us = all(one.processes for one in self._consoles.values())
+            if not is_return or (is_open_to_us and not isinstance(error, Unrouted)):
                 raise Refusal(
                     f"{error}. Resume when that is fixed, or start a new run with other pgbouncers"
                 ) from None

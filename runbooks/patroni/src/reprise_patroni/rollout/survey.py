@@ -5,18 +5,30 @@ from __future__ import annotations
 import contextlib
 import json
 
+from reprise_patroni.access.network import connection_error
 from reprise_patroni.access.pgbouncer import Pooler, poolers
 from reprise_patroni.documents import Json, lookup, section
+from reprise_patroni.membership.voters import aliases
 from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.balancers import unrouted
 from reprise_patroni.rollout.base import Rollout
-from reprise_patroni.rollout.topology import PRIMARY_FIRST
+from reprise_patroni.rollout.topology import PRIMARY_FIRST, Topology
 from reprise_patroni.service import probes
 
 # Patroni passes these on the command line, so what it has written to its own file is what it will pass next.
 PENDING = f"""
     SELECT json_object_agg(name, json_build_object('old_value', current_setting(name), 'new_value', setting))
     FROM pg_file_settings WHERE sourcefile = current_setting('config_file') AND name IN {PRIMARY_FIRST}"""
+
+
+def is_lost(entry: str, address: str, hosts: str, cluster: Topology) -> bool:
+    """Whether that PgBouncer has gone down with one of the inventory's hosts."""
+    with contextlib.suppress(Refusal):
+        [one] = poolers(entry, address)
+        running = aliases(*(m.entry.get("host", "") for m in cluster.members if m.runs))
+        if (at := aliases(one.host)) & aliases(*hosts.split()) and not at & running:
+            return connection_error(one.host, one.port) not in ("", "Connection refused")
+    return False
 
 
 class Survey(Rollout):
@@ -27,6 +39,7 @@ class Survey(Rollout):
         max_pause: str = "0",
         haproxy: str = "",
         pages: str = "",
+        hosts: str = "",
     ) -> str:
         cluster = self._read()
         me = cluster.member(self._name())
@@ -45,14 +58,13 @@ class Survey(Rollout):
             "started": me.status.get("postmaster_start_time"),
             "version": me.status.get("server_version"),
         }
-        is_unexplained = (
-            me.status.get("pending_restart") and "pending_restart_reason" not in me.status
-        )
-        if me.leads and is_unexplained:
+        is_explained = "pending_restart_reason" in me.status
+        if me.leads and me.status.get("pending_restart") and not is_explained:
             facts["pending"] = self._pending()
         if missing := unrouted(cluster.listing["members"], me.name, haproxy, pages):
             facts["unrouted"] = missing
-        if pgbouncers.strip(", \t\n"):
+        entries = pgbouncers.replace(",", " ").split()
+        if pgbouncers := " ".join(e for e in entries if not is_lost(e, address, hosts, cluster)):
             beside = self._beside(pgbouncers, address)
             facts["pools"] = {
                 "listed": pgbouncers,

@@ -100,9 +100,8 @@ class Switching(Pausing):
         with self._synchronous(name, seconds, run):
             self._end_dead_senders(name)
             with self._paused(run, patience, is_return):
-                status, text = self._change(
-                    "POST", "/switchover", {"leader": former, "candidate": name}
-                )
+                body = {"leader": former, "candidate": name}
+                status, text = self._change("POST", "/switchover", body)
                 print(text, flush=True)
                 # Patroni stops waiting after 20 s, and a checkpoint can take longer.
                 if "unknown" in text:

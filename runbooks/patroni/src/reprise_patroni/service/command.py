@@ -64,24 +64,28 @@ class Service(Rollout):
 
     def foresee(self, worked: str, max_pause: str) -> None:
         """Refuses a change of leader that would lose what may_stop does not name."""
-        cluster, found = self._read(), list[losses.Loss]()
-        me, owed = cluster.member(self._name()), consumers.named(MOVABLE, labels(worked))
-        if owed and not me.leads and not cluster.never_leads(me):
-            found += losses.of_copies(consumers.slots(self.member, cluster.config), owed)
-        if self._speaks_for_leader(cluster, worked) and consumers.named(SLOT, labels(worked)):
-            found += losses.of_slots(consumers.slots(self._leader(cluster), cluster.config))
-        # Not if the leader is outside the run, and admits nobody.
-        is_seen = me.leads or "commits" in labels(worked)
-        if self._speaks_for_leader(cluster, worked) and is_seen and UNARCHIVED in labels(worked):
-            found += losses.of_wal(self._leader(cluster))
+        cluster = self._read()
+        found = [*self._losses(cluster, worked)]
         for pooler in poolers(self.listed, self.address):
             found += losses.of_route(self.member, pooler, cluster.leader.entry, float(max_pause))
-        if found := [(name, text) for name, text in found if name not in self.waived]:
-            names, texts = zip(*found)
-            accepted = "to accept: --input may_stop=" + ",".join(sorted({*names, *self.named}))
-            # The screen cuts a long reason.
-            asked = "what a change of leader would lose"
-            raise Refusal(f"{texts[0]} ({accepted})", asked, "; ".join(texts[1:]))
+        losses.refuse(found, self.named, "--input may_stop={}")
+
+    def foresee_return(self, worked: str, former: str) -> None:
+        """The same for a rollback, which must also work without a leader or this member."""
+        found: list[losses.Loss] = []
+        with contextlib.suppress(Refusal, *UNREADABLE):
+            if (cluster := self._read()).leader.name != former:
+                found += self._losses(cluster, worked)
+        losses.refuse(found, self.named, "skip this rollback")
+
+    def _losses(self, cluster: Topology, worked: str) -> Iterator[losses.Loss]:
+        me, owed = cluster.member(self._name()), consumers.named(MOVABLE, labels(worked))
+        if owed and not me.leads and not cluster.never_leads(me):
+            yield from losses.of_copies(consumers.slots(self.member, cluster.config), owed)
+        if self._speaks_for_leader(cluster, worked) and not cluster.is_standby:
+            # A probe of a broken archive takes long.
+            is_settled = UNARCHIVED in labels(worked) or "archiving" in self.named
+            yield from losses.of_leader(self._leader(cluster), cluster, is_settled)
 
     def absent(self, worked: str) -> str:
         """Warnings about readers, which may come and go as they like, and about slots that were given up."""
@@ -181,12 +185,8 @@ class Service(Rollout):
 
     def _remote_probes(self, cluster: Topology, worked: str) -> Iterator[Probe]:
         """Of a leader that is outside the run, or was down at its start."""
-        name = cluster.leader.name
-        if (
-            name != self._name()
-            and not cluster.is_standby
-            and self._speaks_for_leader(cluster, worked)
-        ):
+        is_elsewhere = cluster.leader.name != self._name() and not cluster.is_standby
+        if is_elsewhere and self._speaks_for_leader(cluster, worked):
             leader = self._leader(cluster)
             yield "commits", partial(probes.commit, leader)
             yield "archiving", partial(probes.archive, leader)
@@ -201,9 +201,8 @@ class Service(Rollout):
             yield f"replication to {plain(me.name)}", partial(probes.stream, member)
         names = {one["name"]: aliases(one.get("host", "")) for one in cluster.listing["members"]}
         for pooler in poolers(self.listed, self.address):
-            home = min(
-                (name for name, at in names.items() if at & aliases(pooler.host)), default=""
-            )
+            homes = [name for name, at in names.items() if at & aliases(pooler.host)]
+            home = min(homes, default="")
             # One on a member's host is no longer due once that member is down, lost or removed.
             if home and cluster.member(home).runs:
                 yield from through(member, pooler, f" on {plain(home)}", worked)

@@ -13,18 +13,28 @@ from reprise_patroni.access.pgbouncer import Pooler
 from reprise_patroni.documents import Json
 from reprise_patroni.membership.voters import aliases
 from reprise_patroni.refusal import Refusal
+from reprise_patroni.rollout.topology import Topology
+from reprise_patroni.service import consumers, probes
 
 Loss = tuple[str, str]
 WAITING = "SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name ~ 'ready$'"
+
+
+def refuse(found: list[Loss], named: list[str], advice: str) -> None:
+    if unnamed := {name: text for name, text in found if name not in named}:
+        first, *others = unnamed.values()
+        way = advice.format(",".join(sorted({*unnamed, *named})))
+        # The screen cuts a long reason.
+        asked = "what a change of leader would lose"
+        raise Refusal(f"{first} (to accept: {way})", asked, "; ".join(others))
 
 
 def of_slots(slots: dict[str, Json]) -> Iterator[Loss]:
     for name, slot in slots.items():
         if not slot["moves"]:
             entry = {"type": "logical", "database": slot["database"], "plugin": slot["plugin"]}
-            command = "patronictl edit-config -s " + shlex.quote(
-                f"slots.{name}={json.dumps(entry)}"
-            )
+            setting = shlex.quote(f"slots.{name}={json.dumps(entry)}")
+            command = f"patronictl edit-config -s {setting}"
             yield name, f"the logical slot {name} would be lost; to keep it, run: {command}"
 
 
@@ -34,13 +44,16 @@ def of_copies(slots: dict[str, Json], owed: list[str]) -> Iterator[Loss]:
             yield name, f"this replica has no copy of the logical slot {name} yet"
 
 
-def of_wal(leader: Member) -> Iterator[Loss]:
-    """While archiving is broken."""
-    if (count := leader.execute(WAITING)) != "0":
-        yield (
-            "archiving",
-            f"archiving is broken, and {count} WAL files would never reach the archive",
-        )
+def of_leader(leader: Member, cluster: Topology, is_unarchived: bool) -> Iterator[Loss]:
+    try:
+        yield from of_slots(consumers.slots(leader, cluster.config))
+        waiting = leader.execute(WAITING)
+    except Refusal as error:
+        name = cluster.leader.name
+        yield name, f"the slots and the archive of {name} can't be examined: {error}"[:200]
+        return
+    if waiting != "0" and (is_unarchived or not probes.works(lambda: probes.archive(leader))):
+        yield "archiving", f"archiving is broken: {waiting} WAL files would never reach the archive"
 
 
 def of_route(member: Member, pooler: Pooler, leader: Json, max_pause: float) -> Iterator[Loss]:
@@ -52,11 +65,9 @@ def of_route(member: Member, pooler: Pooler, leader: Json, max_pause: float) -> 
         routes = pooler.routes(pooler.command(member, "SHOW DATABASES"))
         names = {one.host for one in routes if one.port == str(leader.get("port"))}
         for row in pooler.command(member, "SHOW DNS_HOSTS"):
-            name, cached = (
-                row["hostname"],
-                [split_address(at, 0)[0] for at in row["addrs"].split(",")],
-            )
+            name = row["hostname"]
+            cached = {split_address(at, 0)[0] for at in row["addrs"].split(",")}
             is_fixed = leader["host"] == name or name.partition(".")[0] == leader["name"]
-            if name in names and not is_fixed and aliases(leader["host"]) & {*cached}:
+            if name in names and not is_fixed and aliases(leader["host"]) & cached:
                 text = f"PgBouncer at {pooler} keeps the address of {name} for {ttl:.0f} s"
                 yield str(pooler), f"{text}: lower its dns_max_ttl, or raise max_pause"
