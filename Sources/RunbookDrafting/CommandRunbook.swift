@@ -7,33 +7,38 @@ import RunbookReport
 ///
 /// The command is an input, so that no character of it is read as the runbook language.
 package struct CommandRunbook {
-  static let group: String = "exec_hosts"
+  static let group: String = AdHocCommand.group
 
   package let loaded: RunbookDirectory.Loaded
   package let binding: Binding
   package let warnings: [Diagnostic]
 
-  /// - Parameter words: the command's host pattern, split at its commas.
+  /// - Parameters:
+  ///   - words: the command's host pattern, split at its commas.
+  ///   - needsInventory: false if, where there is none, the words are the hosts' addresses.
   package init(
     _ command: AdHocCommand, on words: [String], in directory: RunbookDirectory,
-    inventory given: String?, environment: Environment? = nil
+    inventory given: String?, environment: Environment? = nil, input: PipedInput? = nil,
+    needsInventory: Bool = true
   ) throws(CommandError) {
     try environment?.refuse(inventory: given)
     let path = given ?? environment?.inventory
     let sample = try directory.load(generated: Self.text(command, hosts: ["none"]), as: "exec")
-    let (inventory, problems) = try RunbookDirectory.inventory(
+    let (declared, problems) = try RunbookDirectory.inventory(
       of: sample.plan, sources: sample.sources, override: path, runsAnsible: true)
     if problems.contains(where: \.isError) { throw .mistakes(problems) }
-    guard let inventory else {
+    guard let inventory = declared ?? (needsInventory ? nil : Inventory(addresses: words)) else {
       throw .usage(
         "there is no inventory to find `\(command.hosts)` in",
-        help: "pass --inventory FILE, or declare one in runbooks/site.runbook")
+        help: (needsInventory ? "" : "list the hosts as in `root@db-1,db-2:2222`, ")
+          + "pass --inventory FILE, or declare one in runbooks/site.runbook")
     }
     let hosts = try HostLimit.hosts(
-      words, in: HostCatalog(inventory),
+      declared == nil ? ["all"] : words, in: HostCatalog(inventory),
       site: SiteHosts(directory, inventory, inputs: environment?.inputs ?? [:]),
       isLimit: false)
-    var loaded = try directory.load(generated: Self.text(command, hosts: hosts), as: "exec")
+    var loaded = try directory.load(
+      generated: Self.text(command, hosts: hosts, seal: input?.seal()), as: "exec")
     loaded.plan = environment?.applied(to: loaded.plan) ?? loaded.plan
     let shared = environment?.inputs(of: loaded.plan) ?? [:]
     let (bound, found) = Binder.bind(
@@ -63,9 +68,11 @@ package struct CommandRunbook {
   package var hosts: [Host] { (binding.groups[Self.group] ?? []).compactMap(binding.host) }
 
   /// Without batches, a host that fails or is down holds up no other.
-  private static func text(_ command: AdHocCommand, hosts: [String], title given: String? = nil)
-    -> String
-  {
+  ///
+  /// - Parameter seal: that of the piped input, if there is one.
+  private static func text(
+    _ command: AdHocCommand, hosts: [String], title given: String? = nil, seal: String? = nil
+  ) -> String {
     var secrets = TypedSecrets()
     let title =
       given
@@ -77,7 +84,7 @@ package struct CommandRunbook {
       step command on \(group) {
         run ```
           #!/bin/sh
-          exec /bin/sh -uc "$exec_command"
+          \(seal == nil ? #"exec /bin/sh -uc "$exec_command""# : piping)
         ```
         no rollback "a command has none"
         \(command.user.map { "as " + $0.literal } ?? "")
@@ -87,11 +94,26 @@ package struct CommandRunbook {
     return """
       // \(columns.joined(separator: " "))
       runbook exec \(title.literal) {
-      input exec_command: string
+      input exec_command: string\(seal.map(declarations) ?? "")
       hosts \(group) is \(hosts.map(\.literal).joined(separator: ", "))
       \(command.batchSize.map { "rolling \(group) by \($0) {\n\(step)\n}" } ?? "on failure continue\n" + step)
       }
 
       """
+  }
+
+  /// Tries `base64` first: without it, the command would run on an empty input.
+  private static let piping: String = [
+    #": "$\#(AdHocCommand.inputSeal)""#, "base64 -d < /dev/null || exit",
+    #"set -- "${exec_input#\#(PipedInput.prefix)}""#, "unset exec_input",
+    #"printf %s "$1" | base64 -d 2> /dev/null | /bin/sh -uc "$exec_command""#,
+  ].joined(separator: "; ")
+
+  private static func declarations(forSeal seal: String) -> String {
+    """
+
+    input \(AdHocCommand.inputSeal) = \(seal.literal)
+    secret exec_input from env \(PipedInput.variable.literal)
+    """
   }
 }

@@ -9,6 +9,11 @@ extension DraftedRunbook {
         "run \(run.runID) already has a runbook: \(run.identity.name)",
         help: "--from-run takes a run of `reprise exec`")
     }
+    guard run.binding.inputs[AdHocCommand.inputSeal] == nil else {
+      throw .usage(
+        "run \(run.runID) read piped input, which is not stored",
+        help: "in a runbook, give the command its input with `write`, `upload` or a `secret`")
+    }
     let (declarations, group) = Self.hosts(of: command, run, known)
     self.init(
       name, hosts: (Self.inventory(of: run) + declarations, group), known: known,

@@ -106,16 +106,25 @@ enum Main {
       if parsed is Reprise { tellHelp(.usage) }
       guard let command = parsed as? any Command else {
         // A built-in command of the parser, such as help.
+        refuseHelpInsteadOfCommand()
         try parsed.run()
         exit(ExitStatus.done.rawValue)
       }
       leave(await status(of: command))
     } catch {
       if let misspelt { refuse(misspelt) }
+      if Reprise.exitCode(for: error).isSuccess { refuseHelpInsteadOfCommand() }
       let reason = Reprise.message(for: error)
       if let meant = OtherToolHints.meaning(of: Array(words), refused: reason) { refuse(meant) }
       Reprise.exit(withError: error)
     }
+  }
+
+  private static func refuseHelpInsteadOfCommand() {
+    guard CommandLine.arguments.dropFirst().first == "exec",
+      let error = ExecCommand.refusal(ofHelpIn: Array(CommandLine.arguments.dropFirst(2)))
+    else { return }
+    refuse(error)
   }
 
   /// Prints the top-level help, in the layout that the parser uses for subcommands.

@@ -34,6 +34,9 @@ package struct SecretReading: SecretReader {
   package func read(_ secret: SecretDeclaration) async throws(SecretProblem) -> [UInt8] {
     switch secret.source {
     case .environment(let variable):
+      if variable == PipedInput.variable, let seal = inputs[AdHocCommand.inputSeal] {
+        return try PipedInput.secret(named: secret.name, sealed: seal.inputText)
+      }
       guard let value = getenv(variable) else {
         throw SecretProblem(
           name: secret.name, reason: "the environment variable \(variable) is not set",

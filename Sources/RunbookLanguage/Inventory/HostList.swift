@@ -1,5 +1,16 @@
 import RunbookPlan
 
+extension Inventory {
+  /// The hosts that were typed in place of an inventory. Nil if a word is no address, such as `all` or a pattern.
+  package init?(addresses words: [String]) {
+    let lines: [Substring] = words.flatMap { $0.split(whereSeparator: \.isWhitespace) }
+    guard !lines.contains(where: { $0 == "all" || $0.contains("#") }),
+      let list = HostList.parse(SourceFile(name: "hosts", text: lines.joined(separator: "\n")))
+    else { return nil }
+    self = list
+  }
+}
+
 /// An inventory without a header: one `[user@]host[:port]` per line, in which the host may be a `HostRange`.
 enum HostList {
   private struct Entry {

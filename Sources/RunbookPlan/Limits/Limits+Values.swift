@@ -7,6 +7,8 @@ extension Limits {
   /// A longer value matches no pattern.
   package static let matchedCharacters: Int = 1000
   package static let inputFileBytes: Int = 1 << 20
+  /// In base64, it must fit into one value.
+  package static let execInputBytes: Int = 64 << 10
   /// The supervisor cuts an output at the same size.
   package static let outputBytes: Int = 64 << 10
   package static let listItems: Int = 10_000

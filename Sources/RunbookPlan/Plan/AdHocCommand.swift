@@ -2,6 +2,10 @@
 package struct AdHocCommand: Codable, Hashable, Sendable {
   /// The name of such runs in lists. No runbook can have it.
   package static let listedName: String = "(exec)"
+  /// The generated runbook's group.
+  package static let group: String = "exec_hosts"
+  /// An input that the generated runbook has only if something was piped to the command.
+  package static let inputSeal: String = "exec_input_seal"
 
   /// A host pattern.
   package var hosts: String

@@ -29,8 +29,9 @@ package struct Commands: Hashable, Sendable {
   package func beginAnew(_ state: RunState, on hosts: [String]? = nil) -> String {
     var words = state.identity.environment.map { [state.description?.listedName ?? file(of: state), "--environment", $0] } ?? [file(of: state)]
     var command = state.binding.command
-    if let hosts, !hosts.isEmpty { command?.hosts = hosts.joined(separator: ",") }
+    if let hosts, !hosts.isEmpty { command?.hosts = hosts.map { Self.typed($0, in: state) }.joined(separator: ",") }
     words = command?.arguments ?? words + (state.binding.selection?.arguments ?? [])
+    if command != nil, state.binding.inputs[AdHocCommand.inputSeal] != nil { words.append("--stdin") }
     if command != nil, let environment = state.identity.environment { words += ["--environment", environment] }
     for input in state.plan.inputs where command == nil {
       guard let value = state.binding.inputs[input.name], state.binding.isOwn(input) else {
@@ -39,6 +40,14 @@ package struct Commands: Hashable, Sendable {
       words += ["--input", input.name + "=" + value.inputText]
     }
     return line(starting: words, like: state, on: hosts, command: command?.code)
+  }
+
+  /// How `exec` finds this host again. Without an inventory, that takes its user and port.
+  private static func typed(_ name: String, in state: RunState) -> String {
+    guard state.plan.inventory == nil, state.description?.inventory == nil, let host = state.binding.host(name)
+    else { return name }
+    let address: String = host.address.contains(":") ? "[\(host.address)]" : host.address
+    return (host.user.map { $0 + "@" } ?? "") + address + (host.port.map { ":\($0)" } ?? "")
   }
 
   /// The command for a run of a runbook from the same directory, on the same hosts and with the site's inputs.

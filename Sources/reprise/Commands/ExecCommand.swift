@@ -15,12 +15,16 @@ struct ExecCommand: Command {
       reprise exec 'web:!web-2' 'df -h / | tail -1'
       reprise exec db --environment prod-eu uptime
       reprise exec web --by 2 --as root -- systemctl restart nginx
+      reprise exec root@db-1,db-2:2222 uptime
+      reprise exec web tee /etc/motd < motd
       reprise exec all --inventory hosts.ini -- grep -c 'Failed password' /var/log/auth.log
 
       One word is a script for sh; several are a program and its arguments. Hosts with the same \
       output are shown together. It is an ordinary run: the command and its output are journaled, \
       and `reprise resume` reattaches, or retries the hosts that failed. \
-      `reprise new NAME --from-run RUN` makes a runbook of it.
+      `reprise new NAME --from-run RUN` makes a runbook of it. \
+      Piped input goes to every host, and is not journaled. Without an inventory, \
+      list the hosts as for ssh.
       """)
   static let isOutputOnly: Bool = false
 
@@ -40,6 +44,7 @@ struct ExecCommand: Command {
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json: Bool = false
   @Option(help: ArgumentHelp("Override the site's inventory.", valueName: "file")) var inventory:
     String?
+  @OptionGroup var standardInput: StandardInputOptions
   @OptionGroup var environment: EnvironmentOption
   @OptionGroup var override: OverrideOption
   @OptionGroup var hosts: HostOptions
@@ -63,10 +68,23 @@ struct ExecCommand: Command {
     let isAmbiguous =
       command.count > 1
       || !command[0].contains(" ")
-        && after.contains { $0.contains(/^--(verbose|json|timeout|config|color)/) }
+        && after.contains { $0.contains(/^--(verbose|json|timeout|config|color|stdin|no-stdin)/) }
     if isAmbiguous, Array(CommandLine.arguments.suffix(command.count)) != command {
       throw ValidationError("put the options of reprise first, then -- and the command")
     }
+  }
+
+  /// An error if the parser has found a request for help in the command, as in `exec web df -h`.
+  static func refusal(ofHelpIn words: [String]) -> CommandError? {
+    let rest: [String] = words.filter { !["-h", "-help", "--help", "--help-hidden"].contains($0) }
+    do {
+      _ = try parse(rest)
+    } catch {
+      if message(for: error).hasPrefix("Missing ") { return nil }
+    }
+    return .usage(
+      "an option after the command asks reprise for help; nothing was run",
+      help: "put -- before a command that has options: `reprise exec HOSTS -- df -h`")
   }
 
   @MainActor func execute() async throws -> ExitStatus {
@@ -80,7 +98,8 @@ struct ExecCommand: Command {
     )
     let environment = try self.environment.name.map(Environment.named)
     let runbook = try CommandRunbook(
-      asked, on: words, in: place.site, inventory: self.inventory, environment: environment)
+      asked, on: words, in: place.site, inventory: self.inventory, environment: environment,
+      input: standardInput.input(for: asked.code), needsInventory: false)
     if !runbook.warnings.isEmpty {
       Output.error.write(
         DiagnosticRenderer.render(runbook.warnings, color: common.errorStyle.isColored) + "\n")

@@ -279,6 +279,9 @@ import Synchronization
         let folded = try? await FoldedOutput(state, in: session.store).lines(manner.commands)
         manner.output.write((folded ?? ["The hosts' output can't be read from the state."]).rendered(manner.style))
       }
+      if state.binding.command != nil {
+        manner.output.write(OmittedHostsText.lines(state).rendered(manner.style))
+      }
     }
     func text(_ status: RunSummary.State) -> ClosingText {
       ClosingText(

@@ -47,6 +47,7 @@ enum LimitsPage {
     \(bytes: Limits.valueBytes) | refused |
     | An input with `matching` | \(Limits.matchedCharacters) characters | refused |
     | A file of inputs | \(bytes: Limits.inputFileBytes) | refused |
+    | What is piped to `exec` | \(bytes: Limits.execInputBytes) | refused |
     | An output | \(bytes: Limits.outputBytes) of UTF-8, no NUL | the step fails |
     | `$NAME_by_host` | \(bytes: Limits.valueBytes) | a step that reads it fails |
     | All values of one step | \(bytes: Limits.environmentBytes) | the step fails |
