@@ -1078,8 +1078,8 @@ _keep_output() {
   fi
 }
 
-# _judge SAYS: sets _answer for the probe that has just ended. Its status counts only if it provably is the
-# script's own; otherwise _reason says what failed.
+# _judge SAYS KIND: sets _answer for the probe that has just ended. Its status counts only if it provably is the
+# script's own; otherwise _reason says what failed. KIND is the probe's STAGE and NEGATED.
 _judge() {
   _answer=c
   [ "$_late" = 0 ] || return 0
@@ -1106,6 +1106,16 @@ _judge() {
     [ "$_mark" != - ] || _reason="its output was lost: $(_why)"
     _measure "$_printed"
     [ "$_output_size" -le 1048576 ] || _reason='`says` searches only the first MiB of its output'
+    if [ ! "$_reason" ] && [ -s "$_complained" ]; then
+      { _text=$(head -c 1048576 "$_complained" && echo .); } 2>/dev/null
+      case ${_text%.} in
+        *"$1"*)
+          _reason='the text is on standard error, which `says` does not read: add 2>&1 to include it, or 2>/dev/null'
+          # A no must not let an action run, or a guard pass.
+          case $2 in [rc]0) return ;; esac
+          ;;
+      esac
+    fi
   fi
   [ "$_answer" = d ] || return 0
   # Without FIFOs, a full disk fails the script's own writes.
@@ -1145,7 +1155,7 @@ _q() {
   if [ "$_timer" ] && _tell_timer ''; then _idle_timer=$_timer _timer=''; fi
   _unlimit && _late=1
   _close_streams
-  _judge "$5"
+  _judge "$5" "$1$4"
   [ ! "$_reason" ] || { _sizes='' && _create "$_printed" && _store "$_complained" "$_reason"; }
   case $4$_answer in 1h) _answer=d ;; 1d) _answer=h ;; esac
   _read_clock
