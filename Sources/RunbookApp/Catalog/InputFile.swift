@@ -1,11 +1,17 @@
 import RunbookCore
 import RunbookLanguage
 
-/// The file of `--input @FILE`: a JSON object, or a `name=value` or `name: value` on each line.
+/// The file of `--input @FILE`: a JSON object, or flat YAML, TOML or `.env`.
 ///
-/// Nothing is expanded, and what Ansible would read differently is refused. No message quotes the file.
+/// Nothing is expanded, and what their usual readers would read differently is refused. No message quotes a value.
 package struct InputFile {
-  package private(set) var values: [String: String] = [:]
+  private struct Line {
+    let number: Int
+    let indentation: Int
+    let text: String
+  }
+
+  private var written: [String: (value: WrittenValue, place: String)] = [:]
   private let path: String
 
   package init(_ file: SourceFile) throws(CommandError) {
@@ -17,81 +23,138 @@ package struct InputFile {
       throw problem("it is not text, or is larger than \(Limits.inputFileBytes >> 20) MiB")
     }
     if SavedText.trimmed(text).hasPrefix("{") {
-      guard case .object(let members)? = try? JSONReader.parse(bytes) else {
-        throw problem("it is not valid JSON")
-      }
-      for member in members { try set(member.key, to: Self.text(of: member.value)) }
+      try read(json: bytes)
     } else {
       try read(lines: text.pieces(between: "\n"))
     }
     // A failed `<(command)` must not start a run with the defaults.
-    if values.isEmpty { throw problem("it has no inputs") }
+    if written.isEmpty { throw problem("it has no inputs") }
+  }
+
+  /// The values as `--input NAME=VALUE` would give them to these inputs.
+  package func values(for inputs: [InputDeclaration]) throws(CommandError) -> [String: String] {
+    var values: [String: String] = [:]
+    for (name, (value, place)) in written.sorted(by: { $0.key < $1.key }) {
+      do {
+        values[name] = try value.text(for: inputs.first { $0.name == name }?.type)
+      } catch {
+        throw problem("`\(name)`\(place) \(error.reason)")
+      }
+    }
+    return values
+  }
+
+  private mutating func read(json bytes: [UInt8]) throws(CommandError) {
+    let root: JSON
+    do {
+      root = try JSONReader.parse(bytes)
+    } catch {
+      let cause: String? = (error as? JSONSyntaxError).map { error in
+        ": \(error.reason) in line \(bytes.prefix(error.offset).count { $0 == 0x0A } + 1)"
+      }
+      throw problem("it is not valid JSON" + (cause ?? ""))
+    }
+    guard case .object(let members) = root else { return }
+    for member in members {
+      try set(member.key, in: nil) { () throws(WrittenValue.Refusal) in
+        try WrittenValue(member.value)
+      }
+    }
   }
 
   private mutating func read(lines: [String]) throws(CommandError) {
-    var rest = zip(1..., lines).map { (number: $0, text: SavedText.trimmed($1)) }
-      .filter {
-        !$0.text.isEmpty && !$0.text.hasPrefix("#") && $0.text != "---" && $0.text != "..."
-      }[...]
-    var indentations: Set<Int> = []
-    while let (number, line) = rest.popFirst() {
-      guard let match = line.prefixMatch(of: /(?:export +)?(\w+)[ \t]*(=|:(?:[ \t]|$))/) else {
-        throw problem("line \(number) sets no input")
-      }
-      let (name, written) = (
-        String(match.1), SavedText.trimmed(String(line[match.range.upperBound...]))
+    let all: [Line] = zip(1..., lines).map {
+      Line(
+        number: $0, indentation: $1.prefix(while: \.isWhitespace).count, text: SavedText.trimmed($1)
       )
-      let isYAML = match.2 != "="
-      if isYAML { indentations.insert(lines[number - 1].prefix(while: \.isWhitespace).count) }
-      if indentations.count > 1 { throw problem("line \(number) is nested") }
-      guard isYAML, written.isEmpty || written.hasPrefix("#") else {
-        try set(name, to: Self.value(written, isYAML: isYAML))
+    }
+    var rest: ArraySlice<Line> = all.filter {
+      !$0.text.isEmpty && !$0.text.hasPrefix("#") && $0.text != "---" && $0.text != "..."
+    }[...]
+    let names: Set<String> = Set(rest.compactMap { assignment(in: $0.text)?.name.lowercased() })
+    var indentations: Set<Int> = []
+    while let line = rest.popFirst() {
+      guard let (name, syntax, start) = assignment(in: line.text) else {
+        throw problem("line \(line.number) " + Self.flaw(of: line.text))
+      }
+      if syntax == .yaml { indentations.insert(line.indentation) }
+      if indentations.count > 1 { throw problem("line \(line.number) is nested") }
+      guard syntax == .yaml, start.isEmpty, let next = rest.first else {
+        let text: String = syntax == .dotenv ? start : Self.continued(start, by: &rest)
+        try set(name, in: line.number) { () throws(WrittenValue.Refusal) in
+          try WrittenValue(text, syntax, names: names)
+        }
         continue
       }
-      let items = rest.prefix { $0.text.hasPrefix("- ") }.map { String($0.text.dropFirst(2)) }
-      rest.removeFirst(items.count)
-      try set(name, to: items.isEmpty ? nil : Self.list(items))
-    }
-  }
-
-  private mutating func set(_ name: String, to value: String?) throws(CommandError) {
-    guard let value, !value.contains("{{") else {
-      throw problem("`\(name)` is not a plain value or a list of them")
-    }
-    if values.updateValue(value, forKey: name) != nil { throw problem("`\(name)` is given twice") }
-  }
-
-  private static func value(_ written: String, isYAML: Bool) -> String? {
-    guard isYAML, written.hasPrefix("[") else { return scalar(written, isYAML: isYAML) }
-    guard let inner = written.wholeMatch(of: /\[([^\[\]]*)\](?:\s+#.*)?/)?.1 else { return nil }
-    return list(inner.pieces(between: ",").filter { !SavedText.trimmed($0).isEmpty })
-  }
-
-  private static func list(_ written: [String]) -> String? {
-    let items = written.compactMap { scalar(SavedText.trimmed($0), isYAML: true) }
-    return items.count == written.count ? ListText.input(for: items) : nil
-  }
-
-  private static func scalar(_ written: String, isYAML: Bool) -> String? {
-    if let quoted = written.wholeMatch(of: /("(?:[^"\\]|\\.)*+")(?:\s+#.*)?/)?.1 {
-      guard isYAML else {
-        return String(quoted.dropFirst().dropLast().replacing(/\\([\\"$`])/) { $0.1 })
+      let items: [String] = rest.prefix {
+        $0.text.hasPrefix("- ") && $0.indentation == next.indentation
       }
-      return (try? JSONReader.parse(Array(quoted.utf8)))?.text
+      .map { SavedText.trimmed(String($0.text.dropFirst(2))) }
+      rest.removeFirst(items.count)
+      if items.isEmpty, next.indentation > line.indentation {
+        throw problem("line \(next.number) is nested")
+      }
+      try set(name, in: line.number) { () throws(WrittenValue.Refusal) in
+        try items.isEmpty ? WrittenValue("", .yaml, names: names) : WrittenValue(items: items)
+      }
     }
-    if let quoted = written.wholeMatch(of: /'((?:[^']|'')*+)'(?:\s+#.*)?/)?.1 {
-      return String(quoted).replacing("''", with: isYAML ? "'" : "")
-    }
-    let bare = SavedText.trimmed(
-      String(written[..<(written.firstRange(of: /[ \t]#/)?.lowerBound ?? written.endIndex)]))
-    if bare.first.map((isYAML ? "\"'|>&*!{[#" : "\"'").contains) == true { return nil }
-    return isYAML && (bare.contains(": ") || ["null", "~"].contains(bare.lowercased())) ? nil : bare
   }
 
-  private static func text(of value: JSON) -> String? {
-    guard let elements = value.elements else { return value.text }
-    let items = elements.compactMap(\.text)
-    return items.count == elements.count ? ListText.input(for: items) : nil
+  /// The value is empty if only a comment follows.
+  private func assignment(in line: String) -> (
+    name: String, syntax: WrittenValue.Syntax, value: String
+  )? {
+    guard
+      let match = line.prefixMatch(of: /(?:export[ \t]+)?(\w+|"\w+"|'\w+')([ \t]*)(=|:(?=[ \t]|$))/)
+    else {
+      return nil
+    }
+    let (value, file): (Substring, String) = (line[match.range.upperBound...], path.lowercased())
+    let syntax: WrittenValue.Syntax =
+      if match.3 == ":" {
+        .yaml
+      } else if file.hasSuffix(".toml") {
+        .toml
+      } else {
+        match.2.isEmpty || file.hasSuffix(".env") ? .dotenv : .spaced
+      }
+    return (
+      String(match.1.filter { $0 != "\"" && $0 != "'" }), syntax,
+      value.contains(/^[ \t]+#/) ? "" : SavedText.trimmed(String(value))
+    )
+  }
+
+  /// With the further lines of a list in brackets.
+  private static func continued(_ start: String, by rest: inout ArraySlice<Line>) -> String {
+    guard start.hasPrefix("["), WrittenValue.split(start) == nil,
+      let last = rest.prefix(while: { !$0.text.contains(/^\w+[ \t]*(?:=|: )/) })
+        .firstIndex(where: { $0.text.contains("]") && WrittenValue.split("[" + $0.text) != nil })
+    else { return start }
+    defer { rest = rest[(last + 1)...] }
+    return ([start] + rest[...last].map(\.text)).joined(separator: "\n")
+  }
+
+  private static func flaw(of line: String) -> String {
+    if line.hasPrefix("[") { return "begins a section; inputs stand at the top level" }
+    if line.hasPrefix("- ") { return "is an item of no list, or of a nested one" }
+    if line.contains(/^\w+:\S/) { return "needs a space after its `:`" }
+    if line.contains(/^\w+[-.][-.\w]+[ \t]*[=:]/) {
+      return "has `-` or `.` in its name; the names of inputs use `_`"
+    }
+    return "sets no input; a value must be on the line of its name"
+  }
+
+  /// The names of inputs are in lower case, and those of a `.env` file seldom are.
+  private mutating func set(
+    _ name: String, in line: Int?, to value: () throws(WrittenValue.Refusal) -> WrittenValue
+  ) throws(CommandError) {
+    let place: String = line.map { " in line \($0)" } ?? ""
+    if written[name.lowercased()] != nil { throw problem("`\(name)`\(place) is given twice") }
+    do {
+      written[name.lowercased()] = (try value(), place)
+    } catch {
+      throw problem("`\(name)`\(place) \(error.reason)")
+    }
   }
 
   private func problem(_ reason: String) -> CommandError {

@@ -42,7 +42,7 @@ struct EnvironmentOption: ParsableArguments {
     )
     let listed = RunbookDirectory(path: directory).name(of: loaded.plan.origin.file)
     var placed = Placed(
-      loaded: loaded, inventory: given.inventory, inputs: try given.values(),
+      loaded: loaded, inventory: given.inventory, inputs: try given.values(for: loaded.plan.inputs),
       identity: RunIdentity(listed ?? loaded.plan.name, in: name), environment: environment)
     guard let environment else { return placed }
     // A file from elsewhere may have any name.

@@ -12,12 +12,13 @@ struct InputOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Override the declared inventory.", valueName: "file"))
   var inventory: String?
 
-  func values() throws(CommandError) -> [String: String] {
+  /// - Parameter declared: the runbook's inputs, whose types tell how a file's values are meant.
+  func values(for declared: @autoclosure () -> [InputDeclaration] = []) throws(CommandError) -> [String: String] {
     var values: [String: String] = [:]
     var fromFiles: [String: String] = [:]
     for input in inputs {
       if !input.utf8.contains(UInt8(ascii: "=")), let file = try ArgumentFile.read(input) {
-        fromFiles.merge(try InputFile(file).values) { $1 }
+        fromFiles.merge(try InputFile(file).values(for: declared())) { $1 }
         continue
       }
       let parts: [String] = input.pieces(between: "=", maxSplits: 1)

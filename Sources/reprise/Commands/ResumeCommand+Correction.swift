@@ -28,7 +28,8 @@ extension ResumeCommand {
       rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) },
       without: without.hosts, rewinds: rewind, target: rewindTo.map { TaskName($0) })
     guard readsRunbook else { return RunCorrection(edited: nil, changedFiles: [], wish: wish) }
-    let edited = try EditedRunbook.of(state, inputs: given.values(), inventory: given.inventory)
+    let edited = try EditedRunbook.of(
+      state, inputs: given.values(for: state.plan.inputs), inventory: given.inventory)
     try Person.current.mayEdit(state, to: edited.plan)
     if !edited.warnings.isEmpty {
       Output.error.write(
@@ -136,7 +137,8 @@ extension ResumeCommand {
 
   @MainActor private func isEdited(_ state: RunState) -> Bool {
     let read = try? EditedRunbook.of(
-      state, inputs: given.values(), inventory: given.inventory, runsAnsible: false)
+      state, inputs: given.values(for: state.plan.inputs), inventory: given.inventory,
+      runsAnsible: false)
     return read?.review(state.corrected, rerun: [], accepted: []).difference.isEmpty == false
   }
 

@@ -48,7 +48,8 @@ struct TestCommand: Command {
     if names.isEmpty { throw CommandError.noSuchRunbook("", directory: place.directory, known: []) }
     for name in names {
       let result = try await TestedRunbook(
-        name, in: place.directory, inventory: given.inventory, inputs: try given.values(),
+        name, in: place.directory, inventory: given.inventory,
+        inputs: try given.values(for: (try? RunbookDirectory.load(name, in: place.directory))?.plan.inputs ?? []),
         real: real)
       Output.standard.write(result.lines.rendered(common.style))
       if !result.mistakes.isEmpty {
