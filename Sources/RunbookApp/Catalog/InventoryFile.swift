@@ -42,7 +42,9 @@ struct InventoryFile {
     if !path.isEmpty,
       TextFile.names(in: path).contains(where: { markers.contains($0.lowercased()) })
     {
-      return (nil, [AnsibleSource.notRun(on: SourceFile(name: path, bytes: []))])
+      return (
+        nil, [Self.excess(in: path) ?? AnsibleSource.notRun(on: SourceFile(name: path, bytes: []))]
+      )
     }
     let file = try TextFile.read(
       path, isTyped: isOverride,
@@ -50,6 +52,23 @@ struct InventoryFile {
         ? "pass an inventory path, absolute or relative to the current directory"
         : "\(declaration.origin.place) declares it; override it with --inventory FILE")
     return Inventory.parse(file, declaration: declaration, sources: sources)
+  }
+
+  /// The first limit that a file exceeds, among those of a directory that Ansible would read.
+  private static func excess(in directory: String, depth: Int = 0) -> Diagnostic? {
+    let ignored: Regex<Substring> =
+      /^\.|^(?:group_vars|host_vars|vars_plugins)$|(?:~|\.(?:bak|cfg|md|orig|py[co]|retry|rpm|rst|swp|txt))$/
+    for name in TextFile.names(in: directory).sorted() where !name.contains(ignored) {
+      let path: String = Path.join(directory, name)
+      let file: SourceFile? = try? TextFile.read(path, isTyped: false).normalized
+      // Links may lead in a circle.
+      let found: Diagnostic? =
+        if let file { AnsibleOutline.refusal(of: file) } else {
+          depth < 3 ? excess(in: path, depth: depth + 1) : nil
+        }
+      if let found { return found }
+    }
+    return nil
   }
 
   /// A directory needs all of Ansible's plugins, so its log has to show that no failed script was read as a list of hosts.

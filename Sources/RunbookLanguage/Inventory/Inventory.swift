@@ -62,7 +62,9 @@ package struct Inventory: Sendable {
     if header == nil, file.name.lowercased().hasSuffix(".json"), first != nil {
       return AnsibleInventory.parse(file, declaration: declaration)
     }
-    if header == nil, AnsibleSource.matches(file) { return (nil, [AnsibleSource.notRun(on: file)]) }
+    if header == nil, AnsibleSource.matches(file) {
+      return (nil, [AnsibleOutline.refusal(of: file) ?? AnsibleSource.notRun(on: file)])
+    }
     if let header = header ?? TableHeader.guess(in: file) {
       var table = InventoryTable(header, declaration, sources)
       return table.parse()

@@ -79,6 +79,9 @@ extension JSON: JSONWritable {
 
 /// Where and why bytes are not JSON.
 package struct JSONSyntaxError: Error, Hashable {
+  /// The reason for JSON that exceeds `Limits.nestingDepth`.
+  package static let tooDeep: String = "nested too deeply"
+
   package var offset: Int
   package var reason: String
 }

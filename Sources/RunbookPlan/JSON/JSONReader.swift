@@ -41,7 +41,7 @@ package struct JSONReader {
   }
 
   private mutating func value(depth: Int) throws {
-    guard depth < Limits.nestingDepth else { throw error("nested too deeply") }
+    guard depth < Limits.nestingDepth else { throw error(JSONSyntaxError.tooDeep) }
     skipSpace()
     switch peek {
     case UInt8(ascii: "{"): try members(depth: depth)

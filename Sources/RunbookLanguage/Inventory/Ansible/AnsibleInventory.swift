@@ -13,19 +13,19 @@ enum AnsibleInventory {
       root = try JSONReader.parse(file.bytes)
     } catch {
       let offset = (error as? JSONSyntaxError)?.offset ?? 0
-      return (nil, [unreadable(file, "this is not JSON", at: min(offset, file.bytes.count - 1))])
+      let summary: String =
+        (error as? JSONSyntaxError)?.reason == JSONSyntaxError.tooDeep
+        ? "this JSON is nested more than \(Limits.nestingDepth) levels deep" : "this is not JSON"
+      return (nil, [unreadable(file, summary, at: min(offset, file.bytes.count - 1))])
     }
     guard case .object(let members) = root else {
       return (nil, [unreadable(file, "expected a JSON object")])
     }
     // Ansible's YAML layout, written as JSON.
     if members.contains(where: { ($0.value["hosts"] ?? $0.value["children"])?.members != nil }) {
-      return (nil, [AnsibleSource.notRun(on: file)])
+      return (nil, [AnsibleOutline.refusal(of: file) ?? AnsibleSource.notRun(on: file)])
     }
-    guard let groups = AnsibleGroups(members) else {
-      let summary = "groups form a cycle, or are nested more than \(Limits.groupDepth) deep"
-      return (nil, [tooLarge(file, summary)])
-    }
+    guard let groups = AnsibleGroups(members) else { return (nil, [tooDeep(file)]) }
     return inventory(file, groups, root["_meta"]?["hostvars"]?.members ?? [:], declaration)
   }
 
@@ -143,6 +143,10 @@ enum AnsibleInventory {
     return Inventory.Row(
       host: host, range: range, problem: problem, ansibleName: name, obstacles: obstacles,
       lists: variables.lists.union(["groups"]))
+  }
+
+  static func tooDeep(_ file: SourceFile) -> Diagnostic {
+    tooLarge(file, "groups form a cycle, or are nested more than \(Limits.groupDepth) deep")
   }
 
   private static func tooLarge(_ file: SourceFile, _ summary: String) -> Diagnostic {
