@@ -99,7 +99,7 @@ package struct ExchangeBuilder {
             ? Limits.checksumMilliseconds : Limits.checkMilliseconds)))
     var exchange = exchange(key, items, id, step, attempt: 1)
     exchange.environment["reprise_context"] = String(FileDifference.context(vault.redactor))
-    if let localText { exchange.environment["reprise_content"] = localText }
+    if let localText { exchange.environment.merge(UploadedText.variables(for: localText)) { $1 } }
     return exchange
   }
 

@@ -3,9 +3,9 @@ import RunbookCore
 /// Parses the output of `difference.sh`, which comes from an untrusted host and may contain secrets.
 struct FileDifference {
   private static let context = 3
-  /// The context to request when there are secrets to mask: the whole file. An encoded secret may span
-  /// several lines, and can't be recognised from some of them alone.
-  private static let wholeFile = 1_000_000
+  /// The context to request when there are secrets to mask. An encoded secret may span several lines, so what could be a
+  /// part of one is masked at both ends of a hunk. That seldom reaches the lines that are shown.
+  private static let wideContext: Int = 16
 
   let redactor: Redactor
   /// The new text may contain a secret. The old lines are then hidden: they may contain the secret's previous
@@ -15,7 +15,7 @@ struct FileDifference {
   var unreadable: [String] = []
 
   /// The number of context lines that the host prints around each change.
-  static func context(_ redactor: Redactor) -> Int { redactor.isEmpty ? context : wholeFile }
+  static func context(_ redactor: Redactor) -> Int { redactor.isEmpty ? context : wideContext }
 
   /// Nil where the answer makes no sense.
   func change(_ answer: ProbeAnswer) -> FileChange? {
@@ -50,9 +50,14 @@ struct FileDifference {
     if Self.areCertificates(lines) { return ["\\ Certificates differ: diff not shown."] }
     let isOld = { (line: ArraySlice<UInt8>) in line.first == UInt8(ascii: "-") }
     let isNew = { (line: ArraySlice<UInt8>) in [UInt8(ascii: "+"), 32].contains(line.first) }
-    var (old, _) = masked(lines.filter(isOld), isWhole)
-    var (new, isMasked) = masked(lines.filter(isNew), isWhole)
-    isMasked = isMasked || hasSecret || !unreadable.isEmpty
+    var (old, _) = masked(lines, sign: "-", isWhole)
+    var (new, hasMatch) = masked(lines, sign: "+", isWhole)
+    let added = zip(lines.filter(isNew), new).filter { $0.0.first != 32 }
+    // A removed line may hold a secret's previous value, unless a line without a secret takes its place.
+    let isMasked: Bool =
+      hasSecret || !unreadable.isEmpty
+      || hasMatch
+        && (lines.count(where: isOld) > added.count || added.contains { !$0.0.dropFirst().elementsEqual($0.1.utf8) })
     let shown = lines.map { line in
       let sign = String(decoding: line.prefix(1), as: UTF8.self)
       if isOld(line) {
@@ -60,6 +65,7 @@ struct FileDifference {
         return sign + (isMasked ? "***" : text)
       }
       if isNew(line) {
+        if sign == " " { old.removeFirst() }
         let text = new.removeFirst()
         return sign + (sign == " " && !unreadable.isEmpty ? "***" : text)
       }
@@ -85,15 +91,42 @@ struct FileDifference {
       }
   }
 
-  /// Strips the diff signs and masks the lines as one text. Also returns whether anything was masked.
+  /// The old or the new version of all hunks, without the diff signs. Also returns whether a secret was found.
   private func masked(
-    _ lines: [ArraySlice<UInt8>], _ isWhole: Bool
+    _ lines: [ArraySlice<UInt8>], sign: Unicode.Scalar, _ isWhole: Bool
+  ) -> (lines: ArraySlice<String>, isMasked: Bool) {
+    let starts: [Int] = lines.indices.filter { $0 == 0 || lines[$0].first == UInt8(ascii: "@") }
+    var result: (lines: ArraySlice<String>, isMasked: Bool) = ([], false)
+    for (start, end) in zip(starts, starts.dropFirst() + [lines.count]) {
+      let hunk: [ArraySlice<UInt8>] = lines[start..<end].filter { $0.first != UInt8(ascii: "\\") }
+      let following: Int = hunk.reversed().prefix { $0.first == 32 }.count
+      let (shown, isMasked) = masked(
+        hunk.filter { $0.first == 32 || $0.first == UInt8(ascii: sign) },
+        isStart: Self.firstLines(of: String(decoding: lines[start], as: UTF8.self))?.old == 1,
+        isWhole: following < Self.wideContext && (isWhole || end < lines.count))
+      result.lines += shown
+      result.isMasked = result.isMasked || isMasked
+    }
+    return result
+  }
+
+  /// The numbers in `@@ -7,3 +9,4 @@`.
+  private static func firstLines(of header: String) -> (old: Int, new: Int)? {
+    let words: [Substring] = header.prefix(60).split(separator: " ")
+    let numbers: [Int32] = words.dropFirst().prefix(2).compactMap { Int32($0.dropFirst().prefix { $0 != "," }) }
+    return words.first == "@@" && numbers.count == 2 ? (max(1, Int(numbers[0])), max(1, Int(numbers[1]))) : nil
+  }
+
+  /// Strips the diff signs and masks the lines as one text. Also returns whether a secret was found.
+  private func masked(
+    _ lines: [ArraySlice<UInt8>], isStart: Bool, isWhole: Bool
   ) -> (lines: ArraySlice<String>, isMasked: Bool) {
     let text = Array(lines.map { $0.dropFirst() }.joined(separator: [10]))
     var masked = redactor.redact(text, isFinal: isWhole)
     let isMasked = !text.starts(with: masked)
-    // Truncated text may end with the start of a secret.
+    // Truncated text may end with the start of a secret, and begin with the end of one.
     masked += Array(repeating: Redactor.mask, count: text.count - masked.count)
+    for index in 0..<(isStart ? 0 : redactor.mayContinueMatch(text)) { masked[index] = Redactor.mask }
     var rest = masked[...]
     let shown = lines.map { line in
       defer { rest = rest.dropFirst(line.count) }
@@ -102,7 +135,7 @@ struct FileDifference {
     return (shown[...], isMasked)
   }
 
-  /// Reduces a whole-file diff to the lines near a change.
+  /// Reduces a diff to the lines near a change.
   private static func shortened(_ lines: [String]) -> [String] {
     var isNear = [Bool](repeating: false, count: lines.count)
     for (index, line) in lines.enumerated() where line.hasPrefix("+") || line.hasPrefix("-") {
@@ -112,7 +145,11 @@ struct FileDifference {
     }
     var (old, new, isApart) = (1, 1, true)
     var result: [String] = []
-    for (index, line) in lines.enumerated() where !line.hasPrefix("@") {
+    for (index, line) in lines.enumerated() {
+      if line.hasPrefix("@") {
+        (old, new) = firstLines(of: line) ?? (old, new)
+        continue
+      }
       let isRemark = line.hasPrefix("\\")
       if isNear[index], isApart, !isRemark { result.append("@@ -\(old) +\(new) @@") }
       if isNear[index] || isRemark && !line.hasPrefix("\\ No newline") { result.append(line) }

@@ -21,6 +21,18 @@ extension ExchangeBuilder {
     return exchange
   }
 
+  /// The exchange that asks whether the task's directory, or the file that it edits, is there now.
+  func placeQuestion(for id: TaskID) -> Exchange? {
+    guard let step = state.index.step(id.step),
+      case .builtIn(_, let library, _)? = step.action?.kind.preview(hasLocalText: false)
+    else { return nil }
+    let probe: Exchange.Probe = Exchange.Probe(
+      stage: .unless, index: step.unless.count,
+      script: script(for: .builtIn("reprise_foresee_place", library: library), id, step),
+      limit: Limits.checkMilliseconds)
+    return exchange("", [.probe(probe)], id, step, attempt: 1)
+  }
+
   /// An action takes over the `apply` that an earlier run has left pending for its files. This probe does that for an
   /// action which `unless` may skip.
   func pendingApplyProbe(_ id: TaskID, _ step: Step) -> [Exchange.Item] {

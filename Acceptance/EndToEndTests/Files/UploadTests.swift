@@ -192,7 +192,7 @@ struct UploadTests {
     arguments: [
       ("", "No such file"), ("mkdir app.bin", "is a directory"),
       ("mkfifo app.bin", "not a regular file"),
-      ("touch app.bin; rm -r ../marks/h1", "is not a directory"),
+      ("touch app.bin; rm -r ../marks/h1", "marks/h1 does not exist"),
       ("touch app.bin; mkdir '../marks/h1/put here'\\''s.bin'", "is a directory"),
     ])
   func saysWhyAFileCanNotBeCopied(make: String, said: String) async throws {

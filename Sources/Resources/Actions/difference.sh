@@ -133,6 +133,29 @@ reprise_foresee_obstacles() {
   reprise_require_no_obstacle "$_path"
 }
 
+# For an `upload` whose text comes in pieces (UploadedText.swift).
+reprise_foresee_text() {
+  content() {
+    printf %s "$reprise_content" "${reprise_content_1-}" "${reprise_content_2-}" "${reprise_content_3-}" \
+      "${reprise_content_4-}" "${reprise_content_5-}"
+  }
+  reprise_foresee
+}
+
+# For a step whose outcome depends on an earlier one: exits with 66 if its directory, or the file to edit, is missing now.
+# Runs no code of the runbook.
+reprise_foresee_place() {
+  case $reprise_path in /*) ;; *) return 0 ;; esac
+  reprise_walk "$reprise_path"
+  _path=$_real
+  reprise_pin_target
+  reprise_directory
+  if [ -n "${reprise_edits-}" ] && [ ! -e "$_file" ]; then
+    echo "$_path does not exist" >&2
+    exit 66
+  fi
+}
+
 # For an `upload` that is binary or too large to compare line by line.
 reprise_foresee_bytes() {
   content() { :; }

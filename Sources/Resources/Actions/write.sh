@@ -41,10 +41,22 @@ reprise_verify() { :; }
 
 # Requires the directory and does not create it: a missing directory usually means a wrong path.
 reprise_directory() {
-  if [ ! -d "$_parent" ]; then
+  [ ! -d "$_parent" ] || return 0
+  if [ -e "$_directory" ]; then
     echo "$_directory is not a directory" >&2
-    exit 66
+  elif reprise_is_hidden "$_directory"; then
+    echo "$(id -un) may not enter $_above" >&2
+  else
+    echo "the directory $_directory does not exist" >&2
   fi
+  exit 66
+}
+
+# Sets _above to the nearest existing path above $1, and succeeds if that is a directory which we may not enter.
+reprise_is_hidden() {
+  _above=$1
+  until [ -e "${_above:-/}" ]; do _above=${_above%/*}; done
+  [ -d "$_above/" ] && [ ! -x "$_above/" ]
 }
 
 # Enters a new private directory beside the target, in which the new file is built. Sets _attributes to the flags

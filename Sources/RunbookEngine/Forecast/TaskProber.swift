@@ -14,6 +14,7 @@ actor TaskProber {
   private struct Question: Hashable {
     let task: TaskID
     let isForOutputs: Bool
+    let isForPlace: Bool
     let environment: [String: String]
   }
 
@@ -71,7 +72,32 @@ actor TaskProber {
       }
       for await (id, finding) in group { findings[id] = finding }
     }
-    return findings
+    return step.hasFile ? await notingMissingPlaces(findings, state) : findings
+  }
+
+  /// An earlier step may yet create a file or directory, but a mistyped path looks the same: so say what is missing now.
+  private func notingMissingPlaces(_ findings: [TaskID: Finding], _ state: RunState) async
+    -> [TaskID: Finding]
+  {
+    await withTaskGroup(of: ForecastRow.self) { group in
+      for case .assumed(let row) in findings.values {
+        guard case .unknown = row.verdict else { continue }
+        group.addTask { await self.notingMissingPlace(row, state) }
+      }
+      var noted: [TaskID: Finding] = findings
+      for await row in group { noted[row.task] = .assumed(row) }
+      return noted
+    }
+  }
+
+  private func notingMissingPlace(_ row: ForecastRow, _ state: RunState) async -> ForecastRow {
+    guard let question = ExchangeBuilder(state, vault).placeQuestion(for: row.task),
+      let answer = try? await ask(question, for: row.task, isForPlace: true).answers.last,
+      answer.status == 66
+    else { return row }
+    var noted: ForecastRow = row
+    noted.found = vault.redactor.redact(answer)
+    return noted
   }
 
   /// Reads the secrets for the step's probes, or returns why probing would tell nothing.
@@ -209,10 +235,12 @@ actor TaskProber {
   }
 
   private func ask(
-    _ exchange: Exchange?, for id: TaskID, isForOutputs: Bool = false
+    _ exchange: Exchange?, for id: TaskID, isForOutputs: Bool = false, isForPlace: Bool = false
   ) async throws(TransportError) -> HostInquiry.Reply {
     guard var exchange else { preconditionFailure("\(id) is not a task of the plan") }
-    let question = Question(task: id, isForOutputs: isForOutputs, environment: exchange.environment)
+    let question = Question(
+      task: id, isForOutputs: isForOutputs, isForPlace: isForPlace,
+      environment: exchange.environment)
     if let known = replies[question] { return known }
     exchangeCount += 1
     exchange.key = "p\(exchangeCount)"
@@ -266,9 +294,9 @@ actor TaskProber {
     return nil
   }
 
-  /// The content of a pinned file; nil if it is not text, or too long for a variable.
+  /// The content of a pinned file; nil if it is not text, or too long.
   private func uploadedText(_ path: String?, size: Int?) async -> String? {
-    guard let path, let size, size <= 64 << 10,
+    guard let path, let size, size <= Limits.uploadDiffBytes,
       let bytes = try? await files?.read(path, at: 0, count: size), !bytes.contains(0)
     else { return nil }
     return String(validating: bytes, as: UTF8.self)

@@ -35,7 +35,7 @@ struct UploadAction: ActionKind {
 
   func preview(hasLocalText: Bool) -> ActionProgram? {
     hasLocalText
-      ? FileDestination.preview(of: .text(Template(text: "")))
+      ? .builtIn("reprise_foresee_text", library: FileDestination.library + [Resource.difference])
       : .builtIn("reprise_foresee_bytes", library: Self.library + [Resource.difference])
   }
 

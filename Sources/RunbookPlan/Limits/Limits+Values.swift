@@ -18,6 +18,8 @@ extension Limits {
   package static let commentCharacters: Int = 1000
 
   package static let contentFileBytes: Int = 96 << 10
+  /// `plan` compares a larger upload by its checksum.
+  package static let uploadDiffBytes: Int = 512 << 10
   /// A host answers with one byte for each, and an answer has at most 64 KiB.
   package static let uploadEntries: Int = 50_000
   package static let downloadMatches: Int = 1000

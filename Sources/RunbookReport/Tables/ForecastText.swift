@@ -322,6 +322,9 @@ package struct ForecastText {
   }
 
   private func said(_ row: ForecastRow) -> String? {
+    if case .unknown = row.verdict, let found = row.found {
+      return "at present, " + Printable.firstLine(found.errorText).text
+    }
     guard case .stops(let stage, let position, _) = row.verdict, let found = row.found else {
       return nil
     }
@@ -383,7 +386,7 @@ package struct ForecastText {
           ("check", check(row.task, stage, position)?.text), ("answer", answer.rawValue),
           ("found", said(row)), ("verdict", "stops"))
       case .cannot(let reason): $0.fields(("reason", reason), ("verdict", "stops"))
-      case .unknown(let reason): $0.fields(("reason", reason.text), ("verdict", "unknown"))
+      case .unknown(let reason): $0.fields(("reason", reason.text), ("found", said(row)), ("verdict", "unknown"))
       case .noAnswer(let reason): $0.fields(("reason", reason), ("verdict", "noAnswer"))
       }
       $0.fields(("pointOfNoReturn", index.step(row.task.step)?.pointOfNoReturn?.reason))

@@ -166,6 +166,7 @@ enum LimitsPage {
     | Diagnostics per runbook | \(Limits.diagnostics) |
     | An inventory script's error | the last \(Limits.scriptErrorCharacters) characters |
     | Each stream in `exec` | \(bytes: Limits.execStreamBytes); `reprise logs` has the rest |
+    | An upload that `plan` compares line by line | \(bytes: Limits.uploadDiffBytes) |
     | Diffs per uploaded directory in `plan` | \(Limits.directoryDiffs) |
     | Texts per `result` | \(Limits.resultTexts) |
     | Later runs that `rollback` warns about | \(Limits.laterRuns) |

@@ -1,0 +1,77 @@
+"""`plan` shows what it knows about a file."""
+
+import base64
+import textwrap
+
+import pytest
+
+SECRET = "made-up-word"
+LOGIN = 'secret pw from env "WORD"\nstep login { check `test -n "$pw"` }\n'
+COMMENTS = "".join(f"# comment {n}, which explains a café at length\n" for n in range(2500))
+
+
+def plan(desk, steps, secret=SECRET):
+    desk.environment["WORD"] = secret
+    desk.write("work", steps)
+    return desk.json("plan", "work")[-1]
+
+
+@pytest.mark.parametrize("login", ["", LOGIN], ids=["alone", "with a secret"])
+@pytest.mark.parametrize(
+    "action", ['write "%s" { line "append yes" matching "^append " }', 'upload "new" to "%s"']
+)
+def test_one_line_of_a_long_file(desk, login, action):
+    file = desk.directory / "conf"
+    file.write_text(f"{COMMENTS}append no\n{COMMENTS}")
+    (desk.runbooks / "new").write_text(f"{COMMENTS}append yes\n{COMMENTS}")
+    lines = plan(desk, f"{login}step s {{ {action % file} }}")["difference"].splitlines()
+    assert lines[0].startswith("@@ -2498") and len(lines) == 9
+    assert lines[4:6] == ["-append no", "+append yes"]
+
+
+def test_a_secret_beside_the_line_is_masked_and_hides_nothing_else(desk):
+    file = desk.directory / "conf"
+    file.write_text(f"a 1\n{COMMENTS}pass {SECRET}\nb 1\n")
+    edits = 'line "a 2" matching "^a " line "b 2" matching "^b "'
+    lines = plan(desk, f'{LOGIN}step s {{ write "{file}" {{ {edits} }} }}')[
+        "difference"
+    ].splitlines()
+    assert [line for line in lines if not line.startswith(" #")] == [
+        *("@@ -1 +1 @@", "-a 1", "+a 2"),
+        *("@@ -2500 +2500 @@", " pass " + "*" * len(SECRET), "-b 1", "+b 2"),
+    ]
+
+
+def test_an_encoded_secret_that_is_longer_than_the_context_is_masked(desk):
+    secret = "".join(str(n * n) for n in range(900))
+    encoded = textwrap.fill(base64.b64encode(secret.encode()).decode(), 64)
+    file = desk.directory / "conf"
+    file.write_text(f"{COMMENTS}{encoded}\na: 1\n{encoded}\n{COMMENTS}")
+    row = plan(
+        desk, f'{LOGIN}step s {{ write "{file}" {{ line "a: 2" matching "^a: " }} }}', secret
+    )
+    assert "+a: 2\n" in row["difference"] and "*" * 64 in row["difference"]
+    assert not any(line[:8] in row["difference"] for line in encoded.splitlines()[:-1])
+
+
+@pytest.mark.parametrize(
+    ("step", "missing"),
+    [
+        ('write "%s/typo/f" { line "a" }', "typo"),
+        ('write "%s/typo" { line "a" }', "typo"),
+        ('unless `false` write "%s/typo" { line "a" }', "typo"),
+        ('write "%s/typo/f" { content `touch ran` }', "typo"),
+        ('upload "work.runbook" to "%s/typo/f"', "typo"),
+        ('upload "./" to "%s/typo/d/"', "typo"),
+        ('write "%s/new" { content `touch ran` }', None),
+    ],
+)
+def test_what_is_missing_now_although_an_earlier_step_may_create_it(desk, step, missing):
+    first = 'step first { run `true` no rollback "harmless" }'
+    row = plan(desk, f"{first}\nstep s {{ {step % desk.directory} }}")
+    assert row["verdict"] == "unknown" and not (desk.runbooks / "ran").exists()
+    if missing:
+        assert row["found"].endswith(f"{desk.directory / missing} does not exist")
+        assert row["found"] in desk.reprise("plan", "work")
+    else:
+        assert "found" not in row
