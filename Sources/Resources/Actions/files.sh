@@ -30,6 +30,8 @@ if [ -r /proc/self/status ]; then
 fi
 case $reprise_uid in '' | *[!0-9]*) reprise_uid=$(id -u) ;; esac
 reprise_start=$PWD
+# Without a home, the path is refused as not absolute.
+case ${HOME:+home}:${reprise_path-} in home:\~/*) reprise_path=${HOME%/}${reprise_path#?} ;; esac
 # A rollback that has left a file as it is (reprise_report_loss) ends with the status that tells the engine so.
 # A subshell reports that by reading descriptor 3 to its end: the position is shared, and any readable file will do.
 # A marker file would need space, and after a signal the `read` of BusyBox 1.38 never returns.

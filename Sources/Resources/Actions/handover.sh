@@ -5,6 +5,8 @@
 
 # shellcheck disable=SC2154 # `reprise_…` come from the engine
 
+case ${HOME:+home}:${reprise_path-} in home:\~/*) reprise_path=${HOME%/}${reprise_path#?} ;; esac
+
 reprise_hand_over() { exit 199; }
 
 reprise_reboot() {

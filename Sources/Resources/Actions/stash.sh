@@ -1,6 +1,6 @@
 # Moves files aside under the run's name, and back. Needs files.sh and acl.sh before it.
 #
-# In:  reprise_globs    one absolute pattern a line
+# In:  reprise_globs    one pattern a line, which begins with / or ~/
 #      reprise_to       the destination, or empty: beside the pattern's directory
 #      reprise_mark     unique to the run and the step
 #      reprise_done     for a rollback: not empty if the step succeeded, so a stash or note must exist
@@ -20,9 +20,22 @@
 # Sets directory, origin, pattern and place for one line of reprise_globs.
 reprise_locate() {
   pattern=${1##*/}
-  reprise_open_origin "${1%/*}"
-  reprise_walk "${reprise_to:-${directory%/*}/.reprise-stash}/$reprise_mark/."
+  reprise_expand_home "${1%/*}"
+  reprise_open_origin "$expanded"
+  # A user can't write beside their home.
+  is_home=''
+  if [ "${1%/*}" = \~ ] && [ -z "$reprise_to" ]; then is_home=yes; fi
+  reprise_expand_home "${reprise_to:-${directory%/*}${is_home:+/${directory##*/}}/.reprise-stash}"
+  reprise_walk "$expanded/$reprise_mark/."
   place=$_real
+}
+
+# Sets expanded to the path $1, with the user's home in the place of ~.
+reprise_expand_home() {
+  case $1 in
+    \~ | \~/*) expanded=${HOME:?the user has no home}${1#?} ;;
+    *) expanded=$1 ;;
+  esac
 }
 
 # Sets directory and origin for the path $1. Creates it with the umask $2, if given.
@@ -68,7 +81,7 @@ reprise_verify_entries() {
 # Like reprise_locate, but refuses patterns that must be mistakes, such as system directories.
 reprise_place() {
   case $1 in
-    /*) ;;
+    /* | \~/*) ;;
     *) echo "the pattern $1 is not absolute" >&2; exit 64 ;;
   esac
   case ${1%/*} in
@@ -82,11 +95,22 @@ reprise_place() {
     '' | . | ..) echo "refused: $1 names no files" >&2; exit 64 ;;
   esac
   case $directory/ in
+    /etc/?*/)
+      case $pattern in
+        *['*?[']* | *\\*) ;;
+        *) if [ -L "$origin/$pattern" ] || [ ! -d "$origin/$pattern" ]; then return 0; fi ;;
+      esac
+      echo "refused: $1 is in the system directory $directory, where only single files can be stashed" >&2
+      exit 64
+      ;;
     / | /bin/* | /boot/* | /dev/* | /etc/* | /lib/* | /lib32/* | /lib64/* | /libx32/* | /proc/* | \
       /run/* | /sbin/* | /sys/* | /usr/* | /var/)
       echo "refused: $1 is in the system directory $directory" >&2
       exit 64
       ;;
+  esac
+  case ${1%/*} in \~) kind=/home/ ;; *) kind=$directory/ ;; esac
+  case $kind in
     /home/ | /root/ | /opt/ | /srv/ | /var/lib/ | /var/tmp/ | /tmp/ | /mnt/ | /media/)
       # Allow specific entries here, such as a service's directory, but not a pattern for everything.
       case $pattern in
@@ -125,6 +149,7 @@ reprise_device() {
 reprise_check() {
   [ -d "$directory" ] || return 0
   reprise_open_stash
+  [ -z "$is_home" ] || return 0
   here=$(reprise_device "$directory")
   there=$(reprise_device "$place")
   case $place/ in

@@ -4,7 +4,8 @@ import RunbookPlan
 struct PathRules: FilePass {
   let scope: FileScope
 
-  /// `stash` moves nothing in these directories. Its script on the host enforces the same rule.
+  /// `stash` moves nothing in these directories, except single files below those of `/etc`. Its script on the host
+  /// enforces the same rule.
   private static let systemDirectories: Set<String> = [
     "bin", "boot", "dev", "etc", "lib", "lib32", "lib64", "libx32", "proc", "run", "sbin", "sys",
     "usr",
@@ -14,17 +15,19 @@ struct PathRules: FilePass {
     "home", "media", "mnt", "opt", "root", "srv", "tmp", "var/lib", "var/tmp",
   ]
 
-  /// Checks that a path on a host is absolute and has no `..`. `isMoved` adds the rules of `stash`.
+  /// Checks that a path on a host begins with `/` or `~/`, and has no `..`. `isMoved` adds the rules of `stash`.
   func checkPath(_ path: StringSyntax, isMoved: Bool) {
     guard let first = path.pieces.first else {
       return report(
         .dangerousPath, "this path is empty", path.range, help: "write an absolute path")
     }
-    if case .text(let text) = first.content, text != "?", !text.hasPrefix("/") {
+    if case .text(let text) = first.content, text != "?", !text.hasPrefix("/"),
+      !text.hasPrefix("~/")
+    {
       return report(
         .dangerousPath, "a path on a host must start with `/`", path.range,
         help: text.hasPrefix("~")
-          ? "`~` is not expanded here; write the full path"
+          ? "only `~/` is expanded, to the home of the step's user; write the full path"
           : "write an absolute path")
     }
     if isMoved { checkMoved(path) }
@@ -34,6 +37,16 @@ struct PathRules: FilePass {
         .dangerousPath, "a path must not contain `..`", path.range,
         help: "write the resolved path")
     }
+  }
+
+  /// Warns about `~/` in a path on the engine's machine, where it names a directory called `~`.
+  func checkLocal(_ path: StringSyntax) {
+    guard case .text(let start)? = path.pieces.first?.content, start.hasPrefix("~/") else { return }
+    loader.report(
+      Diagnostic(
+        .dangerousPath, "`~/` is expanded only in paths on hosts",
+        at: Place(scope.file, path.range),
+        help: "write the full path, or one that is relative to the runbook", severity: .warning))
   }
 
   /// Whether a component of the path is `..`.
@@ -85,13 +98,18 @@ struct PathRules: FilePass {
         help: "name the directory without wildcards")
     }
     let isEverything = pattern.hasPrefix("[") || pattern.utf8.allSatisfy { "*?.".utf8.contains($0) }
+    let isConfiguration: Bool = parts.first == "etc" && parts.count > 1
     let isSystem =
       directory.isEmpty && isWhole || directory == "var"
       || parts.first.map { Self.systemDirectories.contains(String($0)) } ?? false
-    if isSystem || isEverything && Self.sharedDirectories.contains(directory) {
+    if isConfiguration
+      ? pattern.contains(where: "*?[".contains)
+      : isSystem || isEverything && (directory == "~" || Self.sharedDirectories.contains(directory))
+    {
       return report(
         .dangerousPath, "stashing this path could break the system", path.range,
-        help: "name only the service's own files or directory")
+        help: isConfiguration
+          ? "in `/etc`, name each file" : "name only the service's own files or directory")
     }
     // A trailing `/` is ambiguous: the shell would look inside the directory, or follow a link.
     guard case .text(let end)? = path.pieces.last?.content, end.hasSuffix("/") else { return }

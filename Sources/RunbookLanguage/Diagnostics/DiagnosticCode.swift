@@ -445,8 +445,8 @@ extension DiagnosticCode {
     """,
     .dangerousPath:
       """
-    Paths on hosts must be absolute and must not contain `..`. `stash` refuses the root \
-    directory and system directories.
+    Paths on hosts must begin with `/` or `~/`, and must not contain `..`. `stash` refuses the \
+    root directory and system directories, except single files in the subdirectories of `/etc`.
     """,
     .badAddress:
       """

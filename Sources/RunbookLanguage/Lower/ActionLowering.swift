@@ -17,6 +17,7 @@ struct ActionLowering: FilePass {
         to: directory.map { valueLowering.template($0, context) })
     case .upload(let local, let write):
       literalRules.checkText(local, "the file to copy")
+      pathRules.checkLocal(local)
       pathRules.checkPath(write.path, isMoved: false)
       if local.endsWithSlash, write.path.endsWithSlash {
         return lowerDirectory(local, write, context)
@@ -29,6 +30,7 @@ struct ActionLowering: FilePass {
     case .download(let path, let local, _):
       pathRules.checkPath(path, isMoved: false)
       literalRules.checkText(local, "the local path")
+      pathRules.checkLocal(local)
       pathRules.checkFile(path)
       if local.endsWithSlash { pathRules.checkPattern(path) }
       return .download(
