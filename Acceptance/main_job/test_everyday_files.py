@@ -1,9 +1,12 @@
 """Everyday file work needs no hand-written rollback."""
 
+import os
 import shlex
+import shutil
 import subprocess
 
 import pytest
+from saved_state import FIXTURES
 from served import REPRISE
 
 HAS_NAMESPACES = subprocess.run(["unshare", "-Urm", "true"], capture_output=True).returncode == 0
@@ -36,7 +39,11 @@ def test_a_path_may_begin_in_the_home_on_the_host(desk):
     assert list(host.home.glob(".reprise-stash/*/*/old"))
     desk.reprise("rollback", "work", "--yes")
     assert {name: (host.home / name).read_text() for name in before} == before
-    assert {file.name for file in set(host.home.iterdir()) - entries} == {"notes", "remote", "aside"}
+    assert {file.name for file in set(host.home.iterdir()) - entries} == {
+        "notes",
+        "remote",
+        "aside",
+    }
     assert host.notes() == ["applied"] * 2
 
 
@@ -78,3 +85,82 @@ def test_one_file_of_a_service_in_etc_can_be_set_aside(desk):
     )
     expected = "refused\n" * 3 + "left: \n../sites-available/default\nsites-enabled\n"
     assert done.stdout == expected, done.stderr
+
+
+def modes(directory):
+    return [path.stat().st_mode & 0o777 for path in (directory / "a", directory / "a/b")]
+
+
+@pytest.mark.parametrize(
+    "action",
+    [
+        'write "~/a/b/f" { content "new" %s }',
+        'upload "tree/f" to "~/a/b/f" { %s }',
+        'upload "tree/" to "~/a/b/c/" { %s }',
+    ],
+)
+def test_parents_are_created_only_on_request_and_go_with_the_rollback(desk, action):
+    (desk.runbooks / "tree").mkdir()
+    (desk.runbooks / "tree/f").write_text("new")
+    desk.write("work", f"step s {{ {action % ''} }}")
+    assert "{ parents }" in desk.reprise("run", "work", status=1)
+    desk.reprise("close", "work")
+    later = 'step t { write "~/a/g" { content "later" } }'
+    desk.write("work", "step s { %s }" % (action % 'parents "0750"') + later)
+    assert [row["verdict"] for row in desk.json("plan", "work")] == ["wouldRun", "unknown"]
+    assert not (desk.directory / "a").exists()
+    desk.run()
+    assert [file.read_text() for file in desk.directory.glob("a/b/**/f")] == ["new"]
+    assert modes(desk.directory) == [0o750] * 2
+    assert {row["verdict"] for row in desk.json("plan", "work")} == {"satisfied"}
+    desk.reprise("rollback", "work", "--yes")
+    assert not (desk.directory / "a").exists()
+    assert not list(desk.directory.glob("supervisor/reprise/kept-files/*/*-parents"))
+
+
+def test_a_rollback_keeps_directories_that_were_there_or_are_in_use(desk):
+    (desk.directory / "a").mkdir(0o700)
+    desk.write("work", 'step s { write "~/a/b/c/f" { parents content "new" } }')
+    desk.run()
+    assert modes(desk.directory) == [0o700, 0o755]
+    (desk.directory / "a/b/theirs").touch()
+    desk.reprise("rollback", "work")
+    assert [file.name for file in (desk.directory / "a/b").iterdir()] == ["theirs"]
+
+
+def test_the_parents_of_a_rejected_file_are_rolled_back(desk):
+    action = 'write "~/a/b/f" { content "new" parents validate `test ! -s "$1"` }'
+    desk.write("work", f"on failure rollback step s {{ {action} }}")
+    assert "rejected" in desk.reprise("run", "work", status=1)
+    assert not (desk.directory / "a").exists()
+
+
+@pytest.mark.skipif(os.getuid() != 0, reason="needs root: files of another user")
+def test_new_directories_get_the_owner(desk):
+    desk.write("work", 'step s { write "~/a/b/f" { content "new" owner "4321" parents } }')
+    desk.run()
+    assert [(desk.directory / name).stat().st_uid for name in ("a", "a/b", "a/b/f")] == [4321] * 3
+    desk.reprise("rollback", "work")
+    assert not (desk.directory / "a").exists()
+
+
+@pytest.mark.parametrize(
+    "forms", ['line "a" parents', 'content "" parents "0644"', 'content "" parents "2775"']
+)
+def test_parents_that_make_no_sense(desk, forms):
+    desk.write("work", f'step s {{ write "~/a/f" {{ {forms} }} }}')
+    desk.reprise("check", "runbooks/work.runbook", status=65)
+
+
+def test_parents_is_still_a_name(desk):
+    desk.write("work", 'input\nparents = "a"\nstep\nparents { check\nparents == "a" }')
+    desk.run()
+
+
+def test_a_stored_run_with_parents(desk):
+    (desk.directory / "state").mkdir()
+    shutil.copy(FIXTURES / "parents/waiting.sqlite", desk.directory / "state/reprise.sqlite")
+    desk.reprise("resume", "work", "--approve=ask")
+    assert modes(desk.directory) == [0o750] * 2
+    desk.reprise("rollback", "work", "--yes")
+    assert not (desk.directory / "a").exists()

@@ -61,6 +61,7 @@ extension ExchangeBuilder {
         mentionsSecret: { !script($0, id, step).secrets.isEmpty },
         transferred: localPath(of: id).flatMap { state.files[state.fileSlot(of: id, path: $0)] }))
     if step.validate != nil { values["reprise_validate"] = "yes" }
+    values["reprise_parents"] = step.parentsMode
     if action.handover != nil { values["reprise_handover"] = action.name }
     if action.rollback != nil {
       values["reprise_mark"] = state.mark(of: id)

@@ -65,7 +65,8 @@ reprise_foresee_apply() {
 
 reprise_foresee() {
   reprise_target
-  reprise_directory
+  _above=$_directory
+  reprise_lacks_parents || reprise_directory
   reprise_no_strangers
   _old=/dev/null
   if [ -e "$_path" ]; then
@@ -102,10 +103,11 @@ reprise_foresee() {
   if [ "$_ends$_is" = "whole$_will" ]; then
     reprise_foresee_apply
   fi
-  if [ ! -w "${_directory:-/}" ]; then
-    echo "$(id -un) can't write in ${_directory:-/}" >&2
+  if [ ! -w "${_above:-/}" ]; then
+    echo "$(id -un) can't write in ${_above:-/}" >&2
     exit 77
   fi
+  if [ "$_above" != "$_directory" ]; then printf '%s\n' "\\ Creates the directory $_directory."; fi
   if [ -e "$_file" ]; then reprise_foresee_obstacles; fi
   if [ -n "${reprise_in_container-}" ] && [ -n "${reprise_is_entry-}" ]; then reprise_foresee_backup; fi
   exit 1
@@ -149,7 +151,7 @@ reprise_foresee_place() {
   reprise_walk "$reprise_path"
   _path=$_real
   reprise_pin_target
-  reprise_directory
+  reprise_lacks_parents || reprise_directory
   if [ -n "${reprise_edits-}" ] && [ ! -e "$_file" ]; then
     echo "$_path does not exist" >&2
     exit 66

@@ -29,7 +29,7 @@ reprise_require_root() {
     *) echo "the path $reprise_path is not absolute" >&2; exit 64 ;;
   esac
   reprise_locate "$reprise_path"
-  reprise_directory
+  reprise_lacks_parents || reprise_directory
 }
 
 # Reads entries, and calls $1 for each directory and $2 for each lot of its other entries, as lines in _lot.
@@ -105,6 +105,7 @@ reprise_unpack_directory() {
 reprise_upload_tree() {
   reprise_require_root
   if [ -z "$reprise_parcel" ]; then reprise_refuse "$reprise_path could not be compared before the transfer; try again"; fi
+  if [ -n "${reprise_parents-}" ]; then reprise_make_parents; fi
   reprise_find_key "$reprise_key-tree" make
   _tree=$_kept
   : >> "$_tree/begun"
@@ -219,4 +220,5 @@ reprise_undo_tree() {
   if [ -z "$_undone" ] && [ -n "$reprise_done" ] && ! reprise_is_undone; then
     reprise_is_lost "$reprise_path" "the list of uploaded files is gone from this host"
   fi
+  reprise_undo_parents
 }

@@ -183,6 +183,23 @@ reprise_undo_write() {
     _records=$((_records - 1))
   done
   reprise_undo_unlogged
+  reprise_undo_parents
+}
+
+# Removes the directories that reprise_make_parents has created, the innermost first, if they are empty.
+reprise_undo_parents() {
+  reprise_find_key "$reprise_key-parents"
+  [ -n "$_is_found" ] || return 0
+  if [ -f "$_kept/begun" ]; then
+    LC_ALL=C sort -ru -- "$_kept/begun" | while IFS= read -r _made; do
+      reprise_walk "$_made"
+      reprise_pin_target
+      # A link may have taken its place.
+      if [ "$_real" != "$_made" ] || [ ! -d "$_file" ]; then continue; fi
+      if rmdir -- "$_file" 2> /dev/null; then echo "removed $_made/"; else echo "kept $_made: it is not empty, or in use"; fi
+    done
+  fi
+  reprise_forget
 }
 
 # Undoes what an earlier version has recorded for the task, or else reports that there is no record.

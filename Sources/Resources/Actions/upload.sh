@@ -125,6 +125,6 @@ reprise_upload_wanted() {
   reprise_target
   reprise_no_strangers
   if [ -z "$reprise_sha256" ] && reprise_has_its_size "$_file" || reprise_is_it "$_file"; then exit 1; fi
-  reprise_directory
+  if reprise_lacks_parents; then _parent=$_above/; else reprise_directory; fi
   [ -w "$_parent" ]
 }

@@ -6,6 +6,7 @@
 #      reprise_closed   `chmod` argument that restricts the file if no mode is given, or empty
 #      reprise_local    the file that `upload` copies, for messages. Unset for `write`, where a non-empty
 #                       reprise_closed means that the content has a secret
+#      reprise_parents  the octal mode for missing directories above the file; unset if none may be created
 #      content          a function (put after this text) that prints the new content
 
 # shellcheck disable=SC2154,SC2034 # variables are shared with the other files
@@ -39,7 +40,7 @@ reprise_no_directory() {
 reprise_adopt_input() { return 1; }
 reprise_verify() { :; }
 
-# Requires the directory and does not create it: a missing directory usually means a wrong path.
+# Requires the directory: unless the step has `parents`, a missing one usually means a wrong path.
 reprise_directory() {
   [ ! -d "$_parent" ] || return 0
   if [ -e "$_directory" ]; then
@@ -48,6 +49,7 @@ reprise_directory() {
     echo "$(id -un) may not enter $_above" >&2
   else
     echo "the directory $_directory does not exist" >&2
+    if [ -z "${reprise_edits-}${reprise_parents-}" ]; then echo 'to create it, add to the action:  { parents }' >&2; fi
   fi
   exit 66
 }
@@ -58,6 +60,39 @@ reprise_is_hidden() {
   until [ -e "${_above:-/}" ]; do _above=${_above%/*}; done
   [ -d "$_above/" ] && [ ! -x "$_above/" ]
 }
+
+# Whether the step will create _directory. Sets _above to the directory in which it begins.
+reprise_lacks_parents() {
+  [ -n "${reprise_parents-}" ] && [ ! -e "${_directory:-/}" ] && ! reprise_is_hidden "$_directory" && [ -d "$_above/" ]
+}
+
+# Creates the missing directories above reprise_path. Each is first noted in kept-files/RUN/KEY-parents/begun.
+reprise_make_parents() (
+  case $reprise_path in /*) ;; *) exit 0 ;; esac
+  reprise_walk "$reprise_path"
+  reprise_lacks_parents || exit 0
+  case $_directory in *"$_newline"*) reprise_refuse "the name of a new directory has a line break" ;; esac
+  _made=$_above _unmade=${_directory#"$_above"/}/
+  reprise_find_key "$reprise_key-parents" make
+  while [ -n "$_unmade" ]; do
+    _made=$_made/${_unmade%%/*} _unmade=${_unmade#*/}
+    reprise_walk "$_made"
+    reprise_pin_target
+    # A parallel step, or another host with this filesystem, may be creating it too.
+    if [ -d "$_file" ]; then continue; fi
+    printf '%s\n' "$_real" >> "$_kept/begun"
+    reprise_sync "$_kept/begun" "$_kept/mark" "$_kept"
+    if ! _error=$(umask "$(printf %o "$((~0$reprise_parents & 0777))")" && mkdir -- "$_file" 2>&1); then
+      if [ -d "$_file" ]; then continue; fi
+      echo "can't create $_real: ${_error##*: }" >&2
+      exit 1
+    fi
+    if [ -n "$reprise_owner" ]; then chown -h -- "$reprise_owner" "$_file"; fi
+    reprise_sync "$_parent"
+    echo "created $_real/"
+  done
+  reprise_protect_store
+)
 
 # Enters a new private directory beside the target, in which the new file is built. Sets _attributes to the flags
 # of the target.
@@ -205,6 +240,7 @@ reprise_leave_as_it_is() {
 # Writes any file. `reprise_write` (plain.sh) has a shorter path for most.
 reprise_write_any() {
   _measured_store=
+  if [ -n "${reprise_parents-}" ]; then reprise_make_parents; fi
   reprise_target
   reprise_directory
   reprise_no_strangers

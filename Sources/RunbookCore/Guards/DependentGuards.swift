@@ -81,7 +81,7 @@ extension Step {
   var onlyGuards: Step {
     var step = self
     (step.action, step.validate, step.apply, step.user, step.outputs) = (nil, nil, nil, nil, [])
-    (step.rollback, step.builtInRollbackChecks) = (.notNeeded, nil)
+    (step.rollback, step.builtInRollbackChecks, step.parentsMode) = (.notNeeded, nil, nil)
     if changesHost { step.checks = [] }
     if !isGuard || answerers != nil { (step.when, step.condition, step.unless) = (nil, nil, []) }
     return step

@@ -10,6 +10,8 @@ struct Assumptions: Sendable {
   /// The first step that may have changed more than its own file.
   private var firstWideChange: StepPath?
   private var changedFiles: [String: StepPath] = [:]
+  /// The directories that a step with `parents` may have created.
+  private var madeDirectories: [String: StepPath] = [:]
   /// The steps and blocks that may or may not run.
   private var undecided: [Instance: Reason] = [:]
   private var triggeredApplies: [TaskID: ForecastRow.Prediction] = [:]
@@ -29,7 +31,9 @@ struct Assumptions: Sendable {
   /// The earlier step that may have changed the file that the task installs.
   func changeToFile(of id: TaskID, in state: RunState) -> StepPath? {
     if index.step(id.step)?.hasDirectory == true { return firstChange }
-    return file(of: id, in: state).flatMap { firstWideChange ?? changedFiles[$0] }
+    return file(of: id, in: state).flatMap {
+      firstWideChange ?? changedFiles[$0] ?? madeDirectories[Self.parent(of: $0)]
+    }
   }
 
   func prediction(ofApply id: TaskID) -> ForecastRow.Prediction {
@@ -66,6 +70,13 @@ struct Assumptions: Sendable {
     forgetAlternatives(to: step.path)
     guard step.changesHost else { return }
     noteChange(by: step.path, toFile: step.rollbackCodes.isEmpty ? file(of: id, in: state) : nil)
+    if step.parentsMode != nil, let file = file(of: id, in: state) {
+      for directory in sequence(first: Self.parent(of: file), next: Self.parent).prefix(while: {
+        !$0.isEmpty
+      }) {
+        madeDirectories[directory] = madeDirectories[directory] ?? step.path
+      }
+    }
     for apply in index.applies(after: id) where triggeredApplies[apply] != .wouldRun {
       triggeredApplies[apply] = row.verdict
     }
@@ -102,6 +113,10 @@ struct Assumptions: Sendable {
     for node in index.lineage(of: name).flatMap({ index.alternatives(after: $0.id) }) {
       for step in index.steps(in: node) { values.forget(step.outputs, of: step.path) }
     }
+  }
+
+  private static func parent(of path: String) -> String {
+    String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
   }
 
   private func file(of id: TaskID, in state: RunState) -> String? {

@@ -22,6 +22,19 @@ struct LiteralRules: FilePass {
     return mode
   }
 
+  /// The mode of new directories. They get it through the umask, which has no special bits.
+  func mode(of parents: WriteSyntax.Parents) -> String {
+    guard let string = parents.mode, let mode = valueLowering.plainText(string), mode != "?" else {
+      return "0755"
+    }
+    if !isMode(mode) || !["7", "07"].contains(mode.dropLast(2)) {
+      report(
+        .outOfRange, "`\(mode)` is not a valid mode for new directories", string.range,
+        help: "write a mode from \"0700\" to \"0777\"")
+    }
+    return mode
+  }
+
   func owner(of write: WriteSyntax) -> String? {
     let owner = write.owner.flatMap { valueLowering.plainText($0) }
     if let owner, let range = write.owner?.range, owner != "?", !isOwner(owner) {

@@ -164,6 +164,7 @@ extension Keyword {
         "The file's content: a string, the output of CODE, or a file beside the runbook."
       )
     case .mode: ("mode \"0640\"", "The file's mode.")
+    case .parents: ("parents [\"0755\"]", "Creates the missing directories above the file, with this mode.")
     case .owner: ("owner \"USER:GROUP\"", "The file's owner.")
     case .apply:
       (

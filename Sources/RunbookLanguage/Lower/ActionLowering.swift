@@ -95,6 +95,12 @@ struct ActionLowering: FilePass {
   private func lower(_ syntax: [WriteSyntax.Edit], of write: WriteSyntax, _ context: ReadingContext)
     -> Action
   {
+    if let parents = write.parents {
+      report(
+        .misplacedForm, "`line` edits a file that exists, so `parents` has nothing to create",
+        parents.keyword,
+        help: "remove `parents`, or write the whole file with `content`")
+    }
     let path = valueLowering.template(write.path, context)
     let edits = syntax.map { edit in
       LineRules(scope: scope).check(edit)

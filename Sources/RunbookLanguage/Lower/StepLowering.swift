@@ -62,6 +62,7 @@ struct StepLowering: FilePass {
     let withoutDefault = readInRollback.filter { $0.defaultValue == nil }.map(\.name)
     if !withoutDefault.isEmpty { step.outputsInRollback = withoutDefault }
     (step.validate, step.builtInRollbackChecks) = (validate, rollbackChecks)
+    step.parentsMode = syntax.action?.parents.map { literalRules.mode(of: $0) }
     if syntax.rollbackAtEnd != nil { step.isUndoneAtEnd = true }
     step.apply = syntax.apply.map {
       codeLowering.lower($0.code, .init(role: .action, group: group))

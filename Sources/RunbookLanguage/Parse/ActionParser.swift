@@ -174,8 +174,12 @@ struct ActionParser: Grammar {
           .repeatedForm, "a `write` can't have both `content` and `line`", current.range,
           help: "keep one of them")
       }
+      let keyword: SourceRange = current.range
       advance()
-      if form == .validate {
+      if form == .parents {
+        write.parents = .init(
+          keyword: keyword, mode: current.kind == .string ? stringParser.string() : nil)
+      } else if form == .validate {
         write.validate = codeParser.requiredCode("code")
       } else if form == .line {
         if let edit = line(isRemoval: isRemoval) {

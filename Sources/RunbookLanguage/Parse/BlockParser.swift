@@ -116,7 +116,7 @@ struct BlockParser: Grammar {
     case .require, .unless, .run, .write, .stash, .upload, .confirm, .check, .rollback, .no, .point,
       .ask,
       .output, .keep, .retry, .timeout, .if, .download, .reboot, .reconnect, .content, .line,
-      .validate, .mode, .owner:
+      .validate, .mode, .owner, .parents:
       // Already reported as misplaced; parsed to know where it ends.
       stepParser.skipStepForm(form)
     }

@@ -152,7 +152,7 @@ struct FormParser: Grammar {
     case .as: return "it belongs in a step, or in a block to cover all its steps"
     case .apply: return "it belongs in a phase, or in a step that changes files"
     case .content, .line: return "it belongs in a `write` block"
-    case .mode, .owner, .validate: return "it belongs in a `write` or `upload` block"
+    case .mode, .owner, .parents, .validate: return "it belongs in a `write` or `upload` block"
     }
   }
 

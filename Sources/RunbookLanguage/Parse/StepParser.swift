@@ -216,7 +216,7 @@ struct StepParser: Grammar {
       guard let apply = blockParser.apply() else { return false }
       step.apply = apply
     case .inventory, .input, .secret, .hosts, .shell, .lock, .report, .notify, .step, .phase, .use,
-      .parallel, .rolling, .first, .for, .content, .line, .validate, .mode, .owner:
+      .parallel, .rolling, .first, .for, .content, .line, .validate, .mode, .owner, .parents:
       preconditionFailure("\(form) is no form of a step")
     }
     return true

@@ -88,7 +88,7 @@ final class TokenCursor {
     case .inventory, .lock, .report, .notify, .write, .stash, .upload, .confirm, .mode, .owner, .as:
       return next.kind != .string
     // Runbooks that are older than these keywords may use them as names anywhere.
-    case .download, .reboot, .reconnect, .line, .validate: return true
+    case .download, .reboot, .reconnect, .line, .validate, .parents: return true
     case .shell, .run, .apply: return next.kind != .code && next.kind != .fence
     case .content: return ![.code, .fence, .string].contains(next.kind) && !isWord("from", next)
     case .rollback:

@@ -12,7 +12,7 @@ enum Keyword: UInt8, CaseIterable, Sendable {
   case `as`, `if`
   case content, mode, owner
   case apply
-  case download, reboot, reconnect, line, validate
+  case download, reboot, reconnect, line, validate, parents
 
   /// A step has at most one of these.
   static let actions: [Keyword] = [
@@ -64,6 +64,7 @@ enum Keyword: UInt8, CaseIterable, Sendable {
     case .reconnect: "reconnect"
     case .line: "line"
     case .validate: "validate"
+    case .parents: "parents"
     }
   }
 
@@ -164,8 +165,8 @@ enum BlockKind: Int, CaseIterable, Sendable {
       .check, .rollback, .no, .point, .output, .keep, .retry, .timeout, .as, .if, .on, .apply,
     ]
   private static let ofRollback: [Keyword] = [.run, .check]
-  private static let ofWrite: [Keyword] = [.content, .line, .mode, .owner, .validate]
-  private static let ofUpload: [Keyword] = [.mode, .owner, .validate]
+  private static let ofWrite: [Keyword] = [.content, .line, .mode, .owner, .parents, .validate]
+  private static let ofUpload: [Keyword] = [.mode, .owner, .parents, .validate]
 
   var forms: [Keyword] {
     switch self {

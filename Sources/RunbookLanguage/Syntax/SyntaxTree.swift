@@ -406,6 +406,13 @@ enum ActionSyntax: Sendable {
     }
   }
 
+  var parents: WriteSyntax.Parents? {
+    switch self {
+    case .write(let write), .upload(_, let write): write.parents
+    default: nil
+    }
+  }
+
   enum Argument {
     case code(CodeSyntax)
     case amount(AmountSyntax?)
@@ -444,9 +451,15 @@ struct WriteSyntax: Sendable {
     var pattern: StringSyntax?
     var section: StringSyntax?
   }
+  /// `parents ["MODE"]`
+  struct Parents: Sendable {
+    var keyword: SourceRange
+    var mode: StringSyntax?
+  }
   var keyword: SourceRange
   var path: StringSyntax
   var content: Content?
+  var parents: Parents?
   var validate: CodeSyntax?
   var mode: StringSyntax?
   var owner: StringSyntax?

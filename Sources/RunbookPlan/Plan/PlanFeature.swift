@@ -5,6 +5,7 @@ package enum PlanFeature: String, Codable, Hashable, Sendable, CaseIterable {
   case failureShares, parallelBatches
   case delegation
   case rollbackBlocks
+  case parents
   /// Of a run rather than of its plan. An older version would ignore the windows, and take the wrong locks.
   case environments
   /// Of a binding. An older version would run every step, and use SSH for every host.
@@ -56,6 +57,7 @@ extension Step {
     }
     if delegate != nil { used.append(.delegation) }
     if rollbackBlock != nil { used.append(.rollbackBlocks) }
+    if parentsMode != nil { used.append(.parents) }
     if hasAgreedOutputs { used.append(.agreedOutputs) }
     if outputs.contains(where: { $0.isNotSecret == true }) { used.append(.notSecretOutputs) }
     if question != nil, timeout != nil { used.append(.questionTimeouts) }

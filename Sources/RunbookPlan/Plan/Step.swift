@@ -34,6 +34,8 @@ package struct Step: Codable, Hashable, Sendable {
   package var apply: Code?
   /// `validate CODE`: must accept the new file before it is installed.
   package var validate: Code?
+  /// `parents`: the mode of the directories that a `write` or `upload` creates above its path.
+  package var parentsMode: String?
   /// `rollback { check … }` of an action that undoes itself.
   package var builtInRollbackChecks: [Check]?
   /// The step's own outputs that its rollback reads, and that have no default.
