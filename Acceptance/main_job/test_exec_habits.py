@@ -70,10 +70,10 @@ def test_any_bytes_arrive_up_to_the_limit(desk, hosts):
 @pytest.mark.parametrize(
     ("loop", "warns"),
     [
-        ("cat list | while read h; do EXEC $h 'dd of=conf'; done", True),
-        ("cat list | while read h; do timeout 100 EXEC $h 'dd of=conf'; done", True),
+        ("cat list | while read h; do EXEC $h 'sort >conf'; done", True),
+        ("cat list | while read h; do timeout 100 EXEC $h 'sort >conf'; done", True),
         ("cat list | while read h; do EXEC $h --no-stdin 'dd of=conf'; done", False),
-        ("while read h; do EXEC $h 'dd of=conf'; done < list", False),
+        ("while read h; do EXEC $h 'sort >conf'; done < list", False),
     ],
 )
 def test_a_loop_keeps_its_lines(desk, hosts, program, loop, warns):
@@ -84,11 +84,36 @@ def test_a_loop_keeps_its_lines(desk, hosts, program, loop, warns):
 
 @pytest.mark.parametrize(
     "script",
-    ["echo new | { EXEC all tee conf; exit; }", "false | EXEC all 'cat > conf'", "EXEC a tee conf"],
+    [
+        "echo new | { EXEC all tee conf; exit; }",
+        "false | EXEC all 'cat > conf'",
+        "EXEC a tee conf",
+        "false | EXEC a 'cd . && cat - >conf'",
+        "false | EXEC a 'sudo -n -u root /usr/bin/tee conf'",
+        "false | EXEC a dd of=conf",
+        "echo 'rm conf' | { EXEC a sh; exit; }",
+        "EXEC a -- psql -d shop",
+    ],
 )
 def test_no_file_is_emptied_for_lack_of_input(desk, hosts, script):
     shell(desk, script, status=64)
     assert confs(hosts) == ["old", "old"]
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "echo new | tee conf",
+        "echo new | (cd .; cat >conf)",
+        "echo 'a; tee b'; echo new >conf",
+        "echo new >x; dd if=x of=conf",
+        "sh -c 'echo new >conf'",
+        "psql --version; psql -V; echo new >conf",
+    ],
+)
+def test_a_command_that_has_its_own_input_runs(desk, hosts, code):
+    desk.reprise("exec", *desk.login, "a", code)
+    assert confs(hosts) == ["new\n", "old"]
 
 
 def test_a_pipe_that_the_caller_leaves_open_holds_nothing_up(desk, hosts):
@@ -108,7 +133,7 @@ def test_the_input_is_not_stored_and_a_resume_needs_the_same(desk, hosts):
     shell(desk, '! "$R" resume exec')
     shell(desk, '! printf another | "$R" resume exec')
     assert confs(hosts) == ["made-up-word", "old"]
-    shell(desk, 'printf made-up-word | "$R" resume exec')
+    shell(desk, 'printf made-up-word | { "$R" resume exec; exit; }')
     assert confs(hosts) == ["made-up-word"] * 2
 
 
@@ -135,4 +160,5 @@ def test_named_hosts_need_no_inventory(desk):
     assert [host.notes() for host in hosts] == [["here"]] * 2
     for pattern in ("all", "web-*", "web:!a", "-oProxyCommand=id", "#"):
         desk.reprise("exec", *desk.login, "--", pattern, "true", status=64)
+    desk.reprise("exec", *desk.login, "--runbooks=mistyped", addresses, "true", status=64)
     assert len(desk.runs()) == 1

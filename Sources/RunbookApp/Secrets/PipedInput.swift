@@ -18,7 +18,7 @@ package struct PipedInput: Sendable {
   package static func read() throws(CommandError) -> PipedInput? {
     if let input = kept.withLock({ $0 }) { return input }
     let bytes: [UInt8]? = StandardInput.bytes(limit: Limits.execInputBytes) {
-      Output.error.write("Waiting for the end of standard input.\n")
+      Output.error.write("Waiting for the end of standard input; `exec --no-stdin` runs without it.\n")
     }
     guard let bytes else {
       throw .usage(
@@ -41,7 +41,7 @@ package struct PipedInput: Sendable {
   /// The value of the secret of a run whose input has this seal.
   static func secret(named name: String, sealed seal: String) throws(SecretProblem) -> [UInt8] {
     let remedy: String = "pipe the same input to this command, or redirect it from a file"
-    let isGiven: Bool = kept.withLock { $0 != nil } || StandardInput.use == .own
+    let isGiven: Bool = kept.withLock { $0 != nil } || [.own, .unclear].contains(StandardInput.use)
     guard isGiven, let input = try? read() else {
       throw SecretProblem(
         name: name, reason: "what was piped to `exec` is not stored", remedy: remedy)

@@ -99,7 +99,8 @@ struct ExecCommand: Command {
     let environment = try self.environment.name.map(Environment.named)
     let runbook = try CommandRunbook(
       asked, on: words, in: place.site, inventory: self.inventory, environment: environment,
-      input: standardInput.input(for: asked.code), needsInventory: false)
+      input: standardInput.input(for: asked.code),
+      needsInventory: environment != nil || !TextFile.exists(place.site.path))
     if !runbook.warnings.isEmpty {
       Output.error.write(
         DiagnosticRenderer.render(runbook.warnings, color: common.errorStyle.isColored) + "\n")
