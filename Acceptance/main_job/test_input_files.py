@@ -31,7 +31,9 @@ def run(desk, name, text, status=0, command="run"):
         ("i.toml", 'items = ["a", "b"]\ncount = 5#five', {"items": "a\nb", "count": "5"}),
         ("i.toml", 'items=[\n  "a",\n  "b",\n]\nv="x\\ty"', {"items": "a\nb", "v": "x\ty"}),
         ("i.toml", "v = 'C:\\new'\nitems = []", {"v": "C:\\new", "items": ""}),
-        ("i", 'items = [1, 2]\nv = "caf\\u00e9"', {"items": "1\n2", "v": "café"}),
+        ("i.toml", 'v = "caf\\u00e9"', {"v": "café"}),
+        ("i", 'items = [1, 2]\nv = "C:\\temp\\new"', {"items": "1\n2", "v": "C:\\temp\\new"}),
+        ("i.ini", "v = #fff\nitems=[a-z]", {"v": "#fff", "items": "[a-z]"}),
         ("i.env", 'items=["a","b"]\nv=["a"]', {"items": "a\nb", "v": '["a"]'}),
         ("i.env", "V= # none\nexport DRAIN=0", {"v": "", "drain": "false"}),
         ("i.env", "v=#fff\nitems='${x}'", {"v": "#fff", "items": "${x}"}),
@@ -55,6 +57,7 @@ def test_other_commands_read_it_alike(desk, command):
     [
         ("i.env", "count=2\nv=hidden${count}", "`v` in line 2 refers to a variable"),
         ("i.env", 'v="$HOME/hidden"', "refers to a variable"),
+        ("i.env", "v=hidden$NOT_SET_HERE/x", "refers to a variable"),
         ("i.env", "v=$(hidden)", "or a command"),
         ("i.env", "v=hidden\nV=hidden", "twice"),
         ("i.yml", "v: “hidden”", "typographic"),

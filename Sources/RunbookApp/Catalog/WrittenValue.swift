@@ -1,13 +1,12 @@
 import RunbookCore
 import RunbookLanguage
-import RunbookSystem
 
 /// What follows the name in a file of inputs. It may depend on the input's type: `no` is false for a `bool`, and stays `no`
 /// for a `string`.
 struct WrittenValue {
   enum Syntax {
     case yaml, toml, dotenv
-    /// `name = value` in a file of no known kind: quotes and lists as in TOML, but bare text is allowed.
+    /// `name = value` in a file of no known kind: as in `.env`, but a `$` is text.
     case spaced
   }
 
@@ -67,8 +66,8 @@ struct WrittenValue {
       )
     }
     text = try Self.plain(Self.scalar(written, syntax))
-    // `[::1]` is an address.
-    if written.contains(/^\[\s*(?:["'\]]|[^\[\]:]*\]\s*(?:#|$))/) {
+    // `[::1]` is an address, and `[a-z]` a pattern.
+    if written.contains(/^\[\s*(?:["'\]]|[^\[\]:,]*,[^\[\]:]*\]\s*(?:#|$))/) {
       list = Result { () throws(Refusal) in try Self.bracketed(written, .spaced) }
     }
   }
@@ -123,7 +122,7 @@ struct WrittenValue {
 
   private static func scalar(_ written: String, _ syntax: Syntax) throws(Refusal) -> String {
     if let quoted = written.wholeMatch(of: /("(?:[^"\\]|\\.)*+")(?:\s*#.*)?/)?.1 {
-      if syntax != .dotenv,
+      if syntax == .yaml || syntax == .toml,
         let text = (try? JSONReader.parse(Array(quoted.replacing("\t", with: "\\t").utf8)))?.text
       {
         return text
@@ -167,7 +166,7 @@ struct WrittenValue {
     return value.matches(of: /\\.|\$([{(]|\w+)/).contains { match in
       guard let name = match.1.map(String.init) else { return false }
       return ["{", "("].contains(name) || names.contains(name.lowercased())
-        || Terminal.environment(name) != nil
+        || name.wholeMatch(of: /[A-Z][A-Z0-9_]+/) != nil
     }
   }
 }
