@@ -29,7 +29,7 @@ def test_one_line_of_a_long_file(desk, login, action):
     assert lines[4:6] == ["-append no", "+append yes"]
 
 
-def test_a_secret_beside_the_line_is_masked_and_hides_nothing_else(desk):
+def test_a_secret_beside_the_line_is_masked_and_so_is_what_is_removed(desk):
     file = desk.directory / "conf"
     file.write_text(f"a 1\n{COMMENTS}pass {SECRET}\nb 1\n")
     edits = 'line "a 2" matching "^a " line "b 2" matching "^b "'
@@ -37,8 +37,8 @@ def test_a_secret_beside_the_line_is_masked_and_hides_nothing_else(desk):
         "difference"
     ].splitlines()
     assert [line for line in lines if not line.startswith(" #")] == [
-        *("@@ -1 +1 @@", "-a 1", "+a 2"),
-        *("@@ -2500 +2500 @@", " pass " + "*" * len(SECRET), "-b 1", "+b 2"),
+        *("@@ -1 +1 @@", "-***", "+a 2"),
+        *("@@ -2500 +2500 @@", " pass " + "*" * len(SECRET), "-***", "+b 2"),
     ]
 
 

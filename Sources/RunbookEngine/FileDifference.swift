@@ -52,12 +52,7 @@ struct FileDifference {
     let isNew = { (line: ArraySlice<UInt8>) in [UInt8(ascii: "+"), 32].contains(line.first) }
     var (old, _) = masked(lines, sign: "-", isWhole)
     var (new, hasMatch) = masked(lines, sign: "+", isWhole)
-    let added = zip(lines.filter(isNew), new).filter { $0.0.first != 32 }
-    // A removed line may hold a secret's previous value, unless a line without a secret takes its place.
-    let isMasked: Bool =
-      hasSecret || !unreadable.isEmpty
-      || hasMatch
-        && (lines.count(where: isOld) > added.count || added.contains { !$0.0.dropFirst().elementsEqual($0.1.utf8) })
+    let isMasked: Bool = hasMatch || hasSecret || !unreadable.isEmpty
     let shown = lines.map { line in
       let sign = String(decoding: line.prefix(1), as: UTF8.self)
       if isOld(line) {
