@@ -152,6 +152,12 @@ def test_parents_that_make_no_sense(desk, forms):
     desk.reprise("check", "runbooks/work.runbook", status=65)
 
 
+def test_no_directory_stays_without_its_owner(desk):
+    desk.write("work", 'step s { write "~/a/b/f" { content "new" owner "nosuchuser" parents } }')
+    desk.reprise("run", "work", status=1)
+    assert not (desk.directory / "a").exists()
+
+
 def test_parents_is_still_a_name(desk):
     desk.write("work", 'input\nparents = "a"\nstep\nparents { check\nparents == "a" }')
     desk.run()

@@ -87,7 +87,11 @@ reprise_make_parents() (
       echo "can't create $_real: ${_error##*: }" >&2
       exit 1
     fi
-    if [ -n "$reprise_owner" ]; then chown -h -- "$reprise_owner" "$_file"; fi
+    # The next attempt would take it as it is.
+    if [ -n "$reprise_owner" ] && ! chown -h -- "$reprise_owner" "$_file"; then
+      rmdir -- "$_file"
+      exit 1
+    fi
     reprise_sync "$_parent"
     echo "created $_real/"
   done

@@ -1110,7 +1110,7 @@ _judge() {
       { _text=$(head -c 1048576 "$_complained" && echo .); } 2>/dev/null
       case ${_text%.} in
         *"$1"*)
-          _reason='the text is on standard error, which `says` does not read: add 2>&1 to include it, or 2>/dev/null'
+          _reason='the text is on standard error, which `says` does not read: add 2>&1 to include it, or discard that stream'
           # A no must not let an action run, or a guard pass.
           case $2 in [rc]0) return ;; esac
           ;;
