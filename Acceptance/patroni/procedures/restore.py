@@ -2,6 +2,7 @@
 
 import time
 from datetime import datetime, timedelta, timezone
+from functools import partial
 
 from lab_cluster import eventually
 from replacing import Replacing
@@ -62,7 +63,9 @@ class Procedure(Replacing):
 
     def has_mistake(self, lost=None):
         query = "SELECT to_regclass('mistake') IS NOT NULL"
-        return [self.cluster.sql(host, query) == "t" for host in self.cluster.hosts if host != lost]
+        # Patroni restarts a new clone to give it the leader's logical slots.
+        hosts = [host for host in self.cluster.hosts if host != lost]
+        return [eventually(partial(self.cluster.sql, host, query), 60) == "t" for host in hosts]
 
     def verify(self):
         assert self.cluster.leader() == self.leader
