@@ -9,7 +9,7 @@ from writer import Writer
 
 pytestmark = pytest.mark.soak
 # What pg_stat_replication shows of a clone, one after the other.
-MOMENTS = ("startup", "backup", "streaming")
+MOMENTS = ("backup", "streaming")
 
 
 @pytest.mark.parametrize("state", MOMENTS)

@@ -120,7 +120,8 @@ package struct InputFile {
       }
     return (
       String(match.1.filter { $0 != "\"" && $0 != "'" }), syntax,
-      value.contains(syntax == .spaced ? /^[ \t]+#(?:\s|$)/ : /^[ \t]+#/) ? "" : SavedText.trimmed(String(value))
+      value.contains(syntax == .spaced ? /^[ \t]+#(?:\s|$)/ : /^[ \t]+#/)
+        ? "" : SavedText.trimmed(String(value))
     )
   }
 

@@ -18,7 +18,8 @@ package struct PipedInput: Sendable {
   package static func read() throws(CommandError) -> PipedInput? {
     if let input = kept.withLock({ $0 }) { return input }
     let bytes: [UInt8]? = StandardInput.bytes(limit: Limits.execInputBytes) {
-      Output.error.write("Waiting for the end of standard input; `exec --no-stdin` runs without it.\n")
+      Output.error.write(
+        "Waiting for the end of standard input; `exec --no-stdin` runs without it.\n")
     }
     guard let bytes else {
       throw .usage(

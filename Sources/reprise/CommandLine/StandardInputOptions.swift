@@ -30,7 +30,8 @@ struct StandardInputOptions: ParsableArguments {
 
   /// Whether one of its commands is known to work on standard input alone, and the script itself supplies none.
   private static func needsInput(_ code: String) -> Bool {
-    let bare: String = code.replacing(/'[^']*'|"(?:[^"\\]|\\.)*+"/, with: "_").replacing("||", with: ";")
+    let bare: String = code.replacing(/'[^']*'|"(?:[^"\\]|\\.)*+"/, with: "_").replacing(
+      "||", with: ";")
     guard !bare.contains("<") else { return false }
     let program: Regex<Substring> = /^\s*(?:sudo\s+(?:-[ug]\s+\S+\s+|-\S+\s+)*)?(?:[^\s>]*\/)?/
     let readers: [Regex<Substring>] = [
