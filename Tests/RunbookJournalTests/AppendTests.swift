@@ -19,6 +19,7 @@ import Testing
         try await journal.append(task(number))
         written += task(number)
       }
+      await journal.release()
     }
     let file = try await DatabaseStore.open(forWriting: true, at: directory.state)
     let (journal, stored) = try await file.takeOver(run: "7f3c")
