@@ -13,7 +13,7 @@ _fallbacks=${REPRISE_STATE_FALLBACKS-/var/tmp /tmp /run /dev/shm}
 # _is_private DIRECTORY: anyone can create a name in a fallback directory.
 _is_private() {
   [ -O "$1" ] || return 1
-  case $(ls -ld -- "$1" 2>/dev/null) in drwx--[-S]---*) ;; *) return 1 ;; esac
+  case $(ls -ld -- "$1" 2>/dev/null) in drwx--[-S]---*) ;; *) false ;; esac
 }
 
 # _find_base FILE: sets _base to the base directory that has this file. Forks only if a fallback has it.
@@ -85,5 +85,5 @@ _try_base() {
 # Succeeds if a reboot empties _base.
 _is_volatile() {
   case $_base in /tmp/*) return 0 ;; esac
-  case $(stat -f -c %T "$_base" 2>/dev/null) in tmpfs | ramfs) ;; *) return 1 ;; esac
+  case $(stat -f -c %T "$_base" 2>/dev/null) in tmpfs | ramfs) ;; *) false ;; esac
 }

@@ -90,8 +90,7 @@ _run_as_user() {
       exec $_setsid $_shell -eu "./$_prologue" "$1" "$_wrapper$_streams" "$_boot" \
         "$_umask" '' "$_user" '' "$_cd" "$_ask" >>"$2.o" 2>>"$2.e"
     )
-    _code=$?
-    [ "$_code" -lt 256 ] || _code=$((_code - 128))
+    _take_code $?
     # If sudo was killed, its child may still be reading.
     [ "$_code" -gt 128 ] || ! _has_unread_line || _create "$_unread"
     exit "$_code"

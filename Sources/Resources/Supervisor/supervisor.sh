@@ -61,7 +61,7 @@ _read_boot() {
 # Asks systemd, then SysV init. The engine does the waiting: a wrapper that stayed would delay the shutdown.
 _is_shutting_down() {
   [ "$(systemctl is-system-running)" != stopping ] || return 0
-  case $(PATH=$PATH:/sbin runlevel) in *' '[06]) ;; *) return 1 ;; esac
+  case $(PATH=$PATH:/sbin runlevel) in *' '[06]) ;; *) false ;; esac
 } 2>/dev/null
 
 # _on_exit FUNCTION: sets the EXIT trap, for this process only. bash would also run it in a child that gets a
@@ -364,7 +364,7 @@ _load() {
     _seen=$_status _status=''
     read -r _status 2>/dev/null <"$1"
   done
-  case $_identity in *' .') ;; *) return 1 ;; esac
+  case $_identity in *' .') ;; *) false ;; esac
 }
 
 # _find_output KEY: loads the claim like _load, and sets _output_file and _error_file. A name is `-` if the
@@ -744,7 +744,7 @@ _why() {
   rm -f -- "$_key.tw"
   set -- $(LC_ALL=C df -Pk . 2>/dev/null)
   [ "${11:-64}" -ge 64 ] || _text="the disk is full, ${11} KiB are free in $PWD"
-  printf '%s' "${_text##*: }"
+  printf %s "${_text##*: }"
 }
 
 # _end VERDICT INDEX REASON: ends the exchange. Writes the status, then announces it on a fresh line. Always
@@ -916,9 +916,7 @@ _run() {
     # dash starts a simple command with vfork, which is much cheaper than a subshell.
     _launch "$@"
   fi
-  _code=$?
-  # ksh adds 256 to a signal's number.
-  [ "$_code" -lt 256 ] || _code=$((_code - 128))
+  _take_code $?
   # After a cancel, 0 proves nothing: a TERM handler that ends with `exit` returns it too.
   _caught=''
   [ "$_code" != 0 ] || [ ! -e "$_key.x" ] || _code=143 _caught=caught
@@ -1058,8 +1056,10 @@ _explain_prologue() {
     95) _reason="the directory of the runbook is gone: ${_cd%%"$_n"*}" ;;
     96) _reason='its interpreter was not found' ;;
     9[89]) _reason=$(_why) ;;
-    [12]) _reason=$(_why "it exited with status $_code before it made its claim") ;;
-    *) _reason="it exited with status $_code before it made its claim" ;;
+    *)
+      _reason="it exited with status $_code before it made its claim"
+      case $_code in [12]) _reason=$(_why "$_reason") ;; esac
+      ;;
   esac
 }
 
@@ -1077,6 +1077,15 @@ _keep_output() {
     _copier_e=''
   fi
 }
+
+# _take_code STATUS: sets _code. ksh adds 256 to a signal's number.
+_take_code() { _code=$(($1 < 256 ? $1 : $1 - 128)); }
+
+# _has_text FILE TEXT: searches its first MiB. Leaves _text empty if the file can't be read.
+_has_text() {
+  _text=$(head -c 1048576 "$1" && echo .)
+  case ${_text%.} in *"$2"*) ;; *) false ;; esac
+} 2>/dev/null
 
 # _judge SAYS KIND: sets _answer for the probe that has just ended. Its status counts only if it provably is the
 # script's own; otherwise _reason says what failed. KIND is the probe's STAGE and NEGATED.
@@ -1099,22 +1108,16 @@ _judge() {
   fi
   case $_code in 0) _answer=h ;; 1) _answer=d ;; esac
   if [ "$1" ] && [ "$_answer" = h ]; then
-    { _text=$(head -c 1048576 "$_printed" && echo .); } 2>/dev/null
-    case ${_text%.} in *"$1"*) return ;; esac
+    _has_text "$_printed" "$1" && return
     _answer=d
     [ "$_text" ] || _reason='its output could not be read'
     [ "$_mark" != - ] || _reason="its output was lost: $(_why)"
     _measure "$_printed"
     [ "$_output_size" -le 1048576 ] || _reason='`says` searches only the first MiB of its output'
-    if [ ! "$_reason" ] && [ -s "$_complained" ]; then
-      { _text=$(head -c 1048576 "$_complained" && echo .); } 2>/dev/null
-      case ${_text%.} in
-        *"$1"*)
-          _reason='the text is on standard error, which `says` does not read: add 2>&1 to include it, or discard that stream'
-          # A no must not let an action run, or a guard pass.
-          case $2 in [rc]0) return ;; esac
-          ;;
-      esac
+    if [ ! "$_reason" ] && _has_text "$_complained" "$1"; then
+      _reason='`says` ignores standard error: add 2>&1'
+      # A no must not let an action run, or a guard pass.
+      case $2 in [rc]0) return ;; esac
     fi
   fi
   [ "$_answer" = d ] || return 0

@@ -70,11 +70,15 @@ package enum SupervisorProgram {
       index >= 0 && index < bytes.count ? Unicode.Scalar(bytes[index]) : "\0"
     }
     var result: [UInt8] = []
-    var index = 0
+    var (index, isArithmetic) = (0, false)
     while index < program.count {
       let (byte, next) = (scalar(program, index), scalar(program, index + 1))
+      if program[index...].starts(with: "$((".utf8) { isArithmetic = true }
+      if byte == ")", next == ")" { isArithmetic = false }
       index += 1
       switch byte {
+      // A value may be negative, and `--` is an operator.
+      case " " where isArithmetic && (result.last != UInt8(ascii: "-") || next != "$"): break
       case "\\" where next == "\n", "'" where next == "'" && result.last == UInt8(ascii: "="):
         index += 1
       case " ", "\n":
@@ -95,8 +99,6 @@ package enum SupervisorProgram {
     case ("\n", (_, "("), _), ("\n", _, (")", _)): true
     case (" ", (_, ";"), _), (" ", ("(", ")"), _), (" ", ("*", ")"), _): true
     case (" ", _, ("|", _)), (" ", _, ("&", "&")), (" ", _, ("&", "\n")): true
-    // A sum; `[ "$x" = + ]` is none.
-    case (" ", _, ("+", " ")): last.1 != "="
     // After a digit or a bare `&`, a redirection would mean something else without its blank.
     case (" ", _, ("<", _)), (" ", _, (">", _)): !"0123456789&<>".unicodeScalars.contains(last.1)
     default: false
