@@ -10,6 +10,7 @@ from peers import Chat
 from served import eventually
 
 HEALTHY = "step look { check `test -e healthy` }"
+UNTOLD = "SELECT count(*) FROM told JOIN head USING (run) WHERE event < events"
 
 
 class Alarms(ConfiguredTest):
@@ -24,9 +25,8 @@ class Alarms(ConfiguredTest):
         self.serve()
         self.after_downtime(hours=1, schedules=self.nights)
         self.serve()
-        told = "SELECT count(*) FROM told JOIN head USING (run) WHERE event < events"
         ended = "SELECT count(*) FROM summary WHERE outcome IS NOT NULL"
-        eventually(lambda: self.sql(ended) == [self.nights] and self.sql(told) == [0])
+        eventually(lambda: self.sql(ended) == [self.nights] and self.sql(UNTOLD) == [0])
         self.kill_server()
         events = [message["event"] for message in self.pager.messages]
         self.text = "".join(message["text"] for message in self.pager.messages)
@@ -86,14 +86,11 @@ class Alarms(ConfiguredTest):
             if due % 2 == 0:
                 (self.place.runbooks / "go").touch()
                 eventually(lambda: self.place.runs()[0]["state"] == "succeeded")
+                # A message is sent again if its sender dies before noting it.
+                eventually(lambda: self.sql(UNTOLD) == [0])
             self.kill_server()
         self.serve()
-        eventually(
-            lambda: (
-                self.sql("SELECT count(*) FROM told JOIN head USING (run) WHERE event < events")
-                == [0]
-            )
-        )
+        eventually(lambda: self.sql(UNTOLD) == [0])
         days = {record["started"][:10] for record in self.not_started()}
         self.assertEqual([m["event"] for m in self.pager.messages], ["fails"] * len(days))
 
