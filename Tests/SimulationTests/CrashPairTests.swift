@@ -59,7 +59,7 @@ struct CrashPairTests {
       """
       on failure rollback
       phase files {
-        step conf on db { write "/srv/app/conf" { content "new" mode "0640" owner "app" } }
+        step conf on db { write "/srv/app/conf" { content "new" mode "0640" owner "app" parents } }
         step image on db { upload "app.tar" to "/srv/app/app.tar" }
         step data on db { stash "/srv/app/data/*" to "/srv/stash" }
         apply `reload`

@@ -12,7 +12,7 @@ struct EffectFormTests {
     "GroupDeclaration.documentation",
     "Check.remedy", "Check.isVerdict", "Step.keepsNothing",
     // They become part of the action's script, or of a name's value.
-    "Step.validate", "Step.userEnvironment", "OutputDeclaration.isNotSecret",
+    "Step.validate", "Step.parentsMode", "Step.userEnvironment", "OutputDeclaration.isNotSecret",
     "PointOfNoReturn.overrideFile",
     // It only refuses a group.
     "GroupDeclaration.isSingle",
