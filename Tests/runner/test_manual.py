@@ -19,7 +19,7 @@ def test_examples_do_not_count():
     assert prose(page) == ["a", "b", "-", "c", "d"]
 
 
-def test_it_has_at_most_45000_words_without_the_generated_reference():
+def test_it_has_at_most_40000_words_of_prose_without_the_generated_reference():
     pages = {ROOT / "README.md", *ROOT.glob("docs/**/*.md")} - {ROOT / "docs/commands.md"}
     assert len(pages) > 1
-    assert sum(len(prose(page.read_text())) for page in pages) <= 45_000
+    assert sum(len(prose(page.read_text())) for page in pages) <= 40_000
