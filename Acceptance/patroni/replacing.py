@@ -33,8 +33,9 @@ class Replacing(Base):
     def assert_healthy(self):
         assert not any(self.cluster.each("pause"))
         # Some of the busy lab's clients fail on purpose.
+        verdict = "clusterHealthy" if "busy" in self.lab.get("LAB_VARIANTS", "") else "healthy"
         found = self.cluster.diagnosis()
-        assert found["clusterHealthy"], found
+        assert found[verdict], found
 
     def state(self):
         """What a rollback must restore on every member."""
