@@ -72,6 +72,24 @@ class Safeguards(Case):
 
         self.assert_fails_unless_waived(break_watchdogs, "pg2 can't use its watchdog", "failover")
 
+    def test_a_replica_also_asks_whether_a_failover_would_work(self):
+        worked = "h1\t" + self.service()._working()
+        replica = self.on("pg2", Service, "\n\n")
+        replica._probes = lambda *_: []
+        replica.intact(worked)
+        for name in ("pg2", "pg3"):
+            self.status[name]["watchdog_failed"] = True
+        with self.refused("automatic failover worked before this run"):
+            replica.intact(worked)
+
+    def test_a_replica_is_probed_once_patroni_has_copied_its_slots(self):
+        self.slots.return_value = {"feed": {"moves": True}}
+        worked = "h1\t" + self.service()._working()
+        replica, usable = self.on("pg2", Service, "\n\n"), [[], ["other"], ["feed", "other"]]
+        replica.member.column = lambda query: usable.pop(0)
+        replica._probes = lambda *_: self.assertEqual(usable, []) or []
+        replica.intact(worked)
+
     def test_a_pause(self):
         pause = partial(self.listing.update, pause=True)
         self.assert_fails_unless_waived(pause, "paused", "failover")

@@ -21,7 +21,7 @@ from reprise_patroni.service import consumers, losses, probes, safeguards
 from reprise_patroni.service.consumers import CONSUMER, MOVABLE, SLOT
 from reprise_patroni.service.notes import MEMBER, SEPARATOR, labels, plain, removed
 from reprise_patroni.service.probes import POOLED, Probe, demand, noted, through
-from reprise_patroni.system import UNREADABLE, insist
+from reprise_patroni.system import UNREADABLE, insist, wait_for
 
 UNARCHIVED = "not: archiving"
 SETTLING_SECONDS = 20
@@ -79,9 +79,8 @@ class Service(Rollout):
         losses.refuse(found, self.named, "skip this rollback")
 
     def _losses(self, cluster: Topology, worked: str) -> Iterator[losses.Loss]:
-        me, owed = cluster.member(self._name()), consumers.named(MOVABLE, labels(worked))
-        if owed and not me.leads and not cluster.never_leads(me):
-            yield from losses.of_copies(consumers.slots(self.member, cluster.config), owed)
+        if due := sorted(self._copies_due(cluster, labels(worked))):
+            yield from losses.of_copies(consumers.slots(self.member, cluster.config), due)
         if self._speaks_for_leader(cluster, worked) and not cluster.is_standby:
             # A probe of a broken archive takes long.
             is_settled = UNARCHIVED in labels(worked) or "archiving" in self.named
@@ -127,11 +126,17 @@ class Service(Rollout):
         """The disk comes first, to explain other losses; and last, since the WAL switch may fill it."""
         wanted = self._wanted(worked)
         demand([self._room()], wanted)
+        if consumers.named(MOVABLE, wanted) and (due := self._copies_due(self._read(), wanted)):
+            # Patroni restarts a replica until it has a usable copy.
+            wait_for(lambda: due <= {*self.member.column(consumers.USABLE)}, 2 * SETTLING_SECONDS)
         self._kept(worked)
-        cluster = self._read()
-        if self._speaks_for_leader(cluster, worked):
-            demand(self._safeguards(cluster), wanted)
-        demand([self._room()], wanted)
+        failover, dcs = self._safeguards(cluster := self._read())
+        # The leader may have been done before this replica streamed.
+        demand([failover, *[dcs] * self._speaks_for_leader(cluster, worked), self._room()], wanted)
+
+    def _copies_due(self, cluster: Topology, wanted: set[str]) -> set[str]:
+        me, owed = cluster.member(self._name()), {*consumers.named(MOVABLE, wanted)}
+        return set() if me.leads or cluster.never_leads(me) else owed
 
     def _room(self) -> Probe:
         return f"storage on {plain(self._name())}", partial(safeguards.room, self.member)
