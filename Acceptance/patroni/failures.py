@@ -59,10 +59,10 @@ class Operator:
 
     def next_command(self):
         screen = self.screens[-1]
-        if doubt := re.search(r"\): fails\n +decide +(reprise .*?) +start it again", screen):
+        if doubt := re.search(r" \(fails\)\n +Decide +(reprise .*?)\s+start it again", screen):
             return doubt[1]
         offers = re.findall(r"(?m)(?:^|:) +((?:reprise|patronictl) .*)$", screen)
-        offers = [command for command in offers if not re.search("--adopt|--rewind", command)]
+        offers = [one for one in offers if not re.search("--adopt|--rewind|lasting-check", one)]
         assert all("--state" in c for c in offers if c.startswith("reprise resume")), screen
         if "If pg1 is lost for good" in screen:
             assert len({c for c in offers if "--without" in c}) == 1, screen
@@ -208,7 +208,8 @@ class Cell:
         for event in self.cluster.events(self.runbook):
             if event["event"] == "ownerTook":
                 is_current = dict.fromkeys(is_current, False)
-            if event["event"] == "attemptStarted" and "serving/probe" in event["task"]["step"]:
+            is_asking = event["event"] in ("attemptStarted", "rechecked")
+            if is_asking and "serving/probe" in event["task"]["step"]:
                 is_current[event["task"]["host"]] = True
         assert is_current and all(is_current.values()), f"probed before a resume: {is_current}"
 
