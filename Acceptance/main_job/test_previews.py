@@ -42,6 +42,14 @@ def test_a_secret_beside_the_line_is_masked_and_so_is_what_is_removed(desk):
     ]
 
 
+def test_a_secret_far_from_the_change_hides_what_is_removed(desk):
+    file = desk.directory / "conf"
+    file.write_text(f"pass {SECRET}\n" + "# comment\n" * 100 + "former_pass outdated\n")
+    edit = 'no line matching "^former_pass "'
+    difference = plan(desk, f'{LOGIN}step s {{ write "{file}" {{ {edit} }} }}')["difference"]
+    assert difference.splitlines()[1:] == [" # comment"] * 3 + ["-***"]
+
+
 def test_an_encoded_secret_that_is_longer_than_the_context_is_masked(desk):
     secret = "".join(str(n * n) for n in range(900))
     encoded = textwrap.fill(base64.b64encode(secret.encode()).decode(), 64)

@@ -99,6 +99,7 @@ package struct ExchangeBuilder {
             ? Limits.checksumMilliseconds : Limits.checkMilliseconds)))
     var exchange = exchange(key, items, id, step, attempt: 1)
     exchange.environment["reprise_context"] = String(FileDifference.context(vault.redactor))
+    if !vault.redactor.isEmpty { exchange.environment["reprise_has_secrets"] = "yes" }
     if let localText { exchange.environment.merge(UploadedText.variables(for: localText)) { $1 } }
     return exchange
   }

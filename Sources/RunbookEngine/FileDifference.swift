@@ -26,8 +26,12 @@ struct FileDifference {
       let new = Self.rights(lines.removeFirst()), !new.mode.isEmpty
     else { return nil }
     if lines.first?.starts(with: "--- ".utf8) ?? false { lines = lines.dropFirst(2) }
-    var shown = shown(Array(lines), isWhole: !answer.isTruncated)
-    if answer.isTruncated { shown.append("\\ The rest of the diff exceeds the size limit.") }
+    // Every line of a diff begins with its sign, so no file can supply this one.
+    let mark: Int? = lines.firstIndex(of: [UInt8(ascii: "=")])
+    let present: [UInt8] = mark.map { Array(answer.text[lines[$0].endIndex...]) } ?? []
+    let isWhole: Bool = mark != nil || !answer.isTruncated
+    var shown = shown(Array(lines[..<(mark ?? lines.endIndex)]), isWhole: isWhole, present: present)
+    if !isWhole { shown.append("\\ The rest of the diff exceeds the size limit.") }
     return FileChange(
       oldMode: old.mode, oldOwner: old.owner, mode: new.mode, owner: new.owner, lines: shown)
   }
@@ -43,8 +47,9 @@ struct FileDifference {
     )
   }
 
-  private func shown(_ lines: [ArraySlice<UInt8>], isWhole: Bool) -> [String] {
-    if lines.contains(where: { String(decoding: $0, as: UTF8.self).contains("PRIVATE KEY-----") }) {
+  /// - Parameter present: the start of the file as it is now, if there are secrets to mask.
+  private func shown(_ lines: [ArraySlice<UInt8>], isWhole: Bool, present: [UInt8]) -> [String] {
+    if (lines + [present[...]]).contains(where: { String(decoding: $0, as: UTF8.self).contains("PRIVATE KEY-----") }) {
       return ["\\ Contains a private key: diff not shown."]
     }
     if Self.areCertificates(lines) { return ["\\ Certificates differ: diff not shown."] }
@@ -52,7 +57,8 @@ struct FileDifference {
     let isNew = { (line: ArraySlice<UInt8>) in [UInt8(ascii: "+"), 32].contains(line.first) }
     var (old, _) = masked(lines, sign: "-", isWhole)
     var (new, hasMatch) = masked(lines, sign: "+", isWhole)
-    let isMasked: Bool = hasMatch || hasSecret || !unreadable.isEmpty
+    let isMasked: Bool =
+      hasMatch || hasSecret || !unreadable.isEmpty || redactor.redact(present, isFinal: true) != present
     let shown = lines.map { line in
       let sign = String(decoding: line.prefix(1), as: UTF8.self)
       if isOld(line) {

@@ -3,10 +3,12 @@
 #
 # In:  the inputs of those scripts, including `content`, and
 #      reprise_context  number of context lines around each change
+#      reprise_has_secrets  not empty if the engine will search the file for secrets
 #      reprise_is_entry not empty for a file of an uploaded directory
 #
 # Prints two lines of `MODE USER:GROUP`, current (empty if there is no file) and resulting, then the output of
-# `diff -u`. Exits with 0 if there is nothing to do, 1 if the file would change or its `apply` is pending.
+# `diff -u`. With reprise_has_secrets, a line `=` and the start of the present file follow.
+# Exits with 0 if there is nothing to do, 1 if the file would change or its `apply` is pending.
 
 # shellcheck disable=SC2154 # `_path`, `_directory` and `reprise_…` come from the others and the engine
 
@@ -110,6 +112,10 @@ reprise_foresee() {
   if [ "$_above" != "$_directory" ]; then printf '%s\n' "\\ Creates the directory $_directory."; fi
   if [ -e "$_file" ]; then reprise_foresee_obstacles; fi
   if [ -n "${reprise_in_container-}" ] && [ -n "${reprise_is_entry-}" ]; then reprise_foresee_backup; fi
+  if [ -n "${reprise_has_secrets-}" ]; then
+    echo =
+    head -c 65536 -- "$_old" || :
+  fi
   exit 1
 }
 
@@ -160,6 +166,7 @@ reprise_foresee_place() {
 
 # For an `upload` that is binary or too large to compare line by line.
 reprise_foresee_bytes() {
+  reprise_has_secrets=
   content() { :; }
   reprise_differ() {
     if reprise_is_it "$1"; then return 0; fi
