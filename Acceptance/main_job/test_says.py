@@ -21,7 +21,7 @@ def run(desk, form, redirection, status):
     ],
 )
 def test_a_guard_with_its_text_on_standard_error_lets_nothing_run(desk, form, answer):
-    assert "`says` ignores standard error: add 2>&1" in run(desk, form, "", status=1)
+    assert "the text is on standard error: add 2>&1" in run(desk, form, "", status=1)
     assert not (desk.runbooks / "ran").exists()
     (row,) = desk.json("plan", "work", status=1)
     assert row["answer"] == answer and "standard error" in row["found"]

@@ -57,7 +57,7 @@ def test_a_leader_that_can_not_archive_hands_back(cluster):
         cluster.on("pg3", "sed", "-i", "s/^.main./[other]/", "/etc/pgbackrest.conf")
         text = said(cluster.start("switchover", status=1, candidate="pg3"))
         assert "archiving worked before" in text
-        assert "asked SELECT archived_count" in text and "answer archived_count =" in text
+        assert "Check SELECT archived_count" in text and "Answer archived_count =" in text
         assert cluster.leader() == "pg1"
         cluster.assert_serves("pg1")
 
@@ -231,7 +231,7 @@ def test_a_backup_has_all_that_its_catalog_lists(cluster):
             procedure.backrest("--type=full", "backup")
             text = said(cluster.start("verify-backup", status=1))
             assert "DAMAGED" in text and words in text and "reprise rollback" not in text
-            assert "ran SELECT" in text and "STATEMENT" not in text
+            assert "Ran SELECT" in text and "STATEMENT" not in text
 
 
 def test_a_worse_summary_fails_the_run(cluster):

@@ -66,4 +66,4 @@ def test_a_check_that_times_out_names_its_call(cluster):
         done = cluster.reprise("resume", "switchover", "--yes", status=1)
         for screen in (done, cluster.reprise("show", "switchover", status=None)):
             text = said(screen.stdout + screen.stderr).rpartition("✗ change/handover/ready")[2]
-            assert "timed out" in text and "asked GET /cluster" in text and "rollout" not in text
+            assert "timed out" in text and "Check GET /cluster" in text and "rollout" not in text

@@ -52,7 +52,7 @@ class Exec(ServedTest):
 
     def test_a_misspelt_variable_is_not_empty(self):
         said = self.exec("web-1", "touch log$host_rol", status=1)
-        self.assertRegex(said, r"ran +touch log")
+        self.assertRegex(said, r"Ran +touch log")
         self.assertFalse(self.log.exists())
         self.assertIn("has no rollback", self.place.reprise("rollback", "exec", status=64))
 

@@ -11,6 +11,9 @@ enum ReachScript {
     \(split)
     if command -v bash >/dev/null 2>&1; then
       said=$(LC_ALL=C bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$reach_host" "$reach_port" 2>&1) && exit 0
+      # Of bash's message, only the cause at the end of its first line.
+      said=$(printf '%s\\n' "$said" | head -n 1)
+      said="$target: ${said##*: }"
     elif command -v python3 >/dev/null 2>&1; then
       said=$(python3 -c 'import socket, sys
     socket.create_connection((sys.argv[1], int(sys.argv[2])), 30)' \

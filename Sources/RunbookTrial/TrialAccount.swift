@@ -49,12 +49,18 @@ struct TrialAccount {
   }
 
   /// What to do about a step that fails.
-  var advice: String {
-    guard options.isThrowaway else { return "fix the step, or give the test hosts what it needs" }
-    return
+  var advice: @Sendable (Step?) -> String {
+    guard options.isThrowaway else {
+      return { step in
+        step != nil && step?.group == nil
+          ? "fix the step; it has no `on`, so it ran on this machine" : "fix the step, or give the test hosts what it needs"
+      }
+    }
+    let text: String =
       "fix the step, or put what it needs into the image: its /runbooks gets only the runbooks'"
       + " directory, without the files that a `secret` names"
       + (hosts < allHosts ? "\nif it needs all \(allHosts) hosts:  --all-hosts" : "")
+    return { _ in text }
   }
 
   func notes(_ excused: Timeline.Verdict) -> [String] {

@@ -41,8 +41,8 @@ import Testing
     #expect(
       closing(rolledBack()).lines(ended: .rolledBack).golden == """
         ✗ install on web-1, web-2 and web-3: the action failed with exit status 3
-            ran     install                                         test.runbook:1
-            all     reprise logs 7f3c install@web-1
+            Ran      install                                         test.runbook:1
+            Log      reprise logs 7f3c install@web-1
         Run 7f3c failed after 6.0s; everything it changed is rolled back. To start again:
           reprise run test
         """)
@@ -61,8 +61,8 @@ import Testing
     #expect(
       closing(story, evidence).lines(ended: .failed).golden == """
         ✗ conf on web-1: the file is written, but its `apply` failed with exit status 1
-            ran     nginx -t                                        test.runbook:1
-            all     reprise logs 7f3c conf
+            Ran      nginx -t                                        test.runbook:1
+            Log      reprise logs 7f3c conf
         Files changed, but not applied yet:
             conf on web-1  `nginx -t`
         To roll back:  reprise rollback 7f3c
@@ -150,7 +150,7 @@ import Testing
     #expect(
       closing(story).lines(stopped: .waitingForPerson).golden == """
         ? go: Go on?
-            no      reprise approve 7f3c go --deny
+            Deny     reprise approve 7f3c go --deny
         Run 7f3c paused for approval after 0ms. To approve:
           reprise resume 7f3c --approve go
         """)
@@ -163,8 +163,8 @@ import Testing
     #expect(
       closing(story).asked.golden == """
         ? go on web-1, web-2 and web-3: Go on?
-            yes     reprise approve 7f3c go
-            no      reprise approve 7f3c go --deny
+            Approve  reprise approve 7f3c go
+            Deny     reprise approve 7f3c go --deny
         """)
   }
 
@@ -202,10 +202,10 @@ import Testing
       closing(story).lines(stopped: .inDoubt).golden == """
         Run 7f3c stopped during rollback after 2.0s: one task is in doubt.
         ! install on web-1: unknown whether it completed
-            known   started 22:13:20, web-1 rebooted while it ran, no output
-            asked   the step has no check to verify it
-            decide  reprise resume 7f3c --rerun install             undo it, whether or not it completed
-                    reprise resume 7f3c --accept install            accept it as done, and undo it
+            Cause    started 22:13:20, web-1 rebooted while it ran, no output
+            Check    the step has no check to verify it
+            Decide   reprise resume 7f3c --rerun install             undo it, whether or not it completed
+                     reprise resume 7f3c --accept install            accept it as done, and undo it
         """)
   }
 
@@ -279,8 +279,8 @@ import Testing
     #expect(
       closing(story).lines(ended: .failed).golden == """
         ✗ web-2 and web-3 can't be reached: connection refused
-            missed  look and list
-            do      fix the cause; resume retries it
+            Not run  look and list
+            To do    fix the cause; resume retries it
         ✓ the other host
         Run 7f3c stopped after 0.2s. After fixing it:  reprise resume 7f3c
         """)
@@ -297,7 +297,7 @@ import Testing
     #expect(
       closing(story).lines(stopped: .hostUnreachable(["web-1", "web-3"])).golden == """
         ✗ web-1 and web-3 can't be reached: the host refused /root/id (ed25519)
-            do      add the public key to authorized_keys on each of them
+            To do    add the public key to authorized_keys on each of them
         Run 7f3c stopped after 0ms. After fixing that:  reprise resume 7f3c
         """)
   }
@@ -315,7 +315,7 @@ import Testing
     let said = closing(story).lines(ended: .failed).golden
     for host in hosts {
       #expect(said.contains("✗ look on \(host): "), "\(said)")
-      #expect(said.contains("do      create cfg on \(host)\n"), "\(said)")
+      #expect(said.contains("To do    create cfg on \(host)\n"), "\(said)")
     }
   }
 
@@ -372,8 +372,8 @@ import Testing
     #expect(
       closing(story).asked.golden == """
         ? go: Move the data aside?
-            yes     reprise approve 7f3c go
-            no      reprise approve 7f3c go --deny
+            Approve  reprise approve 7f3c go
+            Deny     reprise approve 7f3c go --deny
         """)
   }
 

@@ -43,9 +43,9 @@ import Testing
     #expect(
       try closing(xfs()).lines(ended: .failed).golden == """
         ✗ precheck/xfs on db-slave-01: the check failed
-            asked   findmnt -no FSTYPE /data says "xfs"             parts/precheck.runbook:3
-            found   ext4                                            (exit status 0, 0.1s, tried 3 times in 10s)
-            do      mount the XFS volume on db-slave-01
+            Check    findmnt -no FSTYPE /data says "xfs"             parts/precheck.runbook:3
+            Found    ext4                                            (exit status 0, 0.1s, tried 3 times in 10s)
+            To do    mount the XFS volume on db-slave-01
         ✓ the other 2 hosts; nothing was changed on any host
         Run 7f3c stopped after 10s. After fixing it:  reprise resume 7f3c
         """)
@@ -92,7 +92,7 @@ import Testing
     story.tell(.rollbackTaskEnded(id, .done))
     let lines = closing(story).lines(ended: .rolledBack).golden
     #expect(lines.contains("start on db-1: the check is inconclusive"), "\(lines)")
-    #expect(lines.contains("found   no response"), "\(lines)")
+    #expect(lines.contains("Found    no response"), "\(lines)")
     #expect(lines.contains("tried 2 times in 5"), "\(lines)")
     let document = RunDocument(story.state, facts: story.facts)
     #expect(document.checks.map(\.found) == ["no response"])
@@ -114,9 +114,9 @@ import Testing
     #expect(
       closing(story, evidence).lines(ended: .failed).golden == """
         ✗ install on db-master-01, db-slave-01 and db-slave-02: the action failed with signal 9 (killed)
-            ran     install                                         test.runbook:1
-            said    E: no space left on device
-            all     reprise logs 7f3c install@db-master-01
+            Ran      install                                         test.runbook:1
+            Output   E: no space left on device
+            Log      reprise logs 7f3c install@db-master-01
         Run 7f3c stopped after 3.0s. After fixing it:  reprise resume 7f3c
         """)
   }
@@ -137,10 +137,10 @@ import Testing
       closing(story, evidence).lines(stopped: .inDoubt).golden == """
         Run 7f3c stopped after 83s: one task is in doubt.
         ! install on db-master-01: unknown whether it completed
-            known   started 22:13:20, db-master-01 rebooted while it ran, 412 lines of output kept (reprise logs 7f3c install)
-            asked   its check (1 Leader, 2 Replicas): fails
-            decide  reprise resume 7f3c --rerun install             start it again
-                    reprise resume 7f3c --accept install            accept it as done
+            Cause    started 22:13:20, db-master-01 rebooted while it ran, 412 lines of output kept (reprise logs 7f3c install)
+            Check    its check (1 Leader, 2 Replicas): fails
+            Decide   reprise resume 7f3c --rerun install             start it again
+                     reprise resume 7f3c --accept install            accept it as done
         """)
   }
 
@@ -174,7 +174,7 @@ import Testing
     #expect(
       lines.golden == """
         ✗ db-slave-01 can't be reached: its host key is not known: SHA256:abc
-            do      compare the fingerprint, then --accept-new-host-keys
+            To do    compare the fingerprint, then --accept-new-host-keys
         Run 7f3c stopped after 0ms. If that is its key:
           reprise resume 7f3c --accept-new-host-keys
         """)

@@ -26,8 +26,8 @@ import Testing
     story.tell(.taskEnded(id, .failed(.unlessCannotTell(0))))
     let text = FailureText(RunSituation(asJournaled: story.state), story.state, commands: Commands()).lines.golden
     if let written {
-      #expect(text.contains("    write   " + written), "\(text)")
-      #expect(text.contains("where 3 means no"), "\(text)")
+      #expect(text.contains("    Rewrite  " + written), "\(text)")
+      #expect(text.contains("if 3 means no"), "\(text)")
     } else {
       #expect(!text.contains("    write"), "\(text)")
     }

@@ -199,7 +199,7 @@ struct AdviceTests {
         step put { write "/tmp/$leader.conf" { content "x" } }
       """)
     let plan = try await place.reprise("plan", "ahead")
-    #expect(!plan.text.contains("unknown before ask has run"), "\(plan.text)")
+    #expect(!plan.text.contains("unknown before `ask` has"), "\(plan.text)")
     #expect(plan.text.contains("would ask: Promote http://there/leader?"), "\(plan.text)")
     #expect(plan.text.contains("write /tmp/$leader.conf"), "\(plan.text)")
   }

@@ -67,7 +67,7 @@ struct LastLineTests {
     let failed = try await place.reprise("run", "work")
     #expect(failed.status == 1)
     #expect(failed.text.contains("✗ two: the action failed with exit status 3"), "\(failed.text)")
-    #expect(failed.text.contains("said    no space left"), "\(failed.text)")
+    #expect(failed.text.contains("Output   no space left"), "\(failed.text)")
     let shown = try await place.reprise("show", "work")
     #expect(shown.text.contains("✗ two: the action failed with exit status 3"), "\(shown.text)")
   }

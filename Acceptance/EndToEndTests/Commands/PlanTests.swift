@@ -70,7 +70,7 @@ struct PlanTests {
         ])
       #expect(site.marks.isEmpty)
       let shown = try await site.reprise("plan", "work")
-      #expect(shown.text.contains("unknown before one has run"))
+      #expect(shown.text.contains("unknown before `one` has run"))
       #expect(!FileManager.default.fileExists(atPath: "\(site.directory)/state"))
       #expect(try site.shell("ls '\(site.stateHome)'").isEmpty, "what was made for it is gone")
     }
@@ -180,7 +180,7 @@ struct PlanTests {
         """)
       let shown = try await site.reprise("plan", "work", environment: ["WORD": "s3cr3t-word"])
       #expect(shown.status == 1, "\(shown.text) \(shown.errorText)")
-      #expect(shown.text.contains("found   it is ***"), "\(shown.text)")
+      #expect(shown.text.contains("Found    it is ***"), "\(shown.text)")
       #expect(!(shown.text + shown.errorText).contains("s3cr3t"))
       let known = try await verdicts(site, status: 1, environment: ["WORD": "s3cr3t-word"])
       #expect(known == ["look@h1": "stops", "use@h1": "unknown"])
@@ -271,7 +271,7 @@ struct PlanTests {
       #expect(shown.text.contains("      mode 0640, was 0600\n" + common), "\(shown.text)")
       #expect(shown.text.components(separatedBy: "+ten").count == 3, "\(shown.text)")
       #expect(shown.text.contains("      -21\n"), "\(shown.text)")
-      #expect(shown.text.contains("unknown before put has run"), "\(shown.text)")
+      #expect(shown.text.contains("unknown before `put` has run"), "\(shown.text)")
       let row = try #require(try await rows(site).first)
       #expect(row["mode"] as? String == "0640" && row["owner"] == nil)
       #expect((row["difference"] as? String)?.hasSuffix("-10\n+ten\n 11\n 12\n 13\n") ?? false)
@@ -426,7 +426,7 @@ struct PlanTests {
       #expect(try await verdicts(site, status: 1) == ["put@h1": "stops"])
       let shown = try await site.reprise("plan", "work")
       #expect(
-        shown.text.contains("found   refused: another user can replace"), "\(shown.text)")
+        shown.text.contains("Found    refused: another user can replace"), "\(shown.text)")
       try site.shell("chmod 600 marks/theirs/etc; touch marks/f; chmod 600 marks/f")
       try site.writeRunbook(
         "work", #"step put on all { write "$marks/f" { content "new\n" } as "nobody" }"#)

@@ -209,7 +209,7 @@ struct ConnectionTests {
       site.servers[0].stop()
       let failed = try await site.reprise("run", "work", "--reconnect-for", "1s")
       #expect(failed.status == 1, "\(failed.text) \(failed.errorText)")
-      #expect(failed.text.contains("missed  look\n"), "\(failed.text)")
+      #expect(failed.text.contains("Not run  look\n"), "\(failed.text)")
     }
   }
 

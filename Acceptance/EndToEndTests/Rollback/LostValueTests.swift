@@ -91,6 +91,6 @@ struct LostValueTests {
     let run = try await place.reprise("run", "work")
     #expect(run.status == 1)
     #expect(run.text.contains("the output x: its code exited with status 3"), "\(run.text)")
-    #expect(run.text.contains("said    why\n            more\n"), "\(run.text)")
+    #expect(run.text.contains("Output   why\n             more\n"), "\(run.text)")
   }
 }

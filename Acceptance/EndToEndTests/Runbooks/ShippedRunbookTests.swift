@@ -47,10 +47,10 @@ struct ShippedRunbookTests {
       let result = try await site.reprise("run", "precheck")
       #expect(result.status == 1, "\(result.text) \(result.errorText)")
       for words in [
-        "asked   command -v docker", "do      installer Docker Engine",
-        "do      monter le volume XFS sur \(site.directory)/opt/postgres/data",
+        "Check    command -v docker", "To do    installer Docker Engine",
+        "To do    monter le volume XFS sur \(site.directory)/opt/postgres/data",
         "credentials on install-01: the check failed",
-        "found   manque : POSTGRES_REPL_PASS PATRONI_API_PASSWORD",
+        "Found    manque : POSTGRES_REPL_PASS PATRONI_API_PASSWORD",
         "nothing was changed on any host", "reprise resume",
       ] { #expect(result.text.contains(words), "\(words): \(result.text)") }
       expectFailed(result, "precheck/docker", "its requirement is not met")
@@ -64,7 +64,7 @@ struct ShippedRunbookTests {
       let result = try await site.reprise("run", "verify")
       #expect(result.status == 1, "\(result.text) \(result.errorText)")
       for words in [
-        "asked   command -v docker", "do      installer Docker Engine",
+        "Check    command -v docker", "To do    installer Docker Engine",
         "nothing was changed on any host, apart from the report", "reprise resume",
       ] { #expect(result.text.contains(words), "\(words): \(result.text)") }
       expectFailed(result, "verify/containers", "its requirement is not met")

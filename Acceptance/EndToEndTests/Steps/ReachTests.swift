@@ -73,7 +73,7 @@ struct ReachTests {
     let url = "http \"https://127.0.0.1:\(port)/\""
     let unknown = try await ask(url, only: tool)
     #expect(unknown.status == 1 && unknown.said.contains("the check is inconclusive"), "\(unknown.said)")
-    #expect(!unknown.said.contains("found   000"), "\(unknown.said)")
+    #expect(!unknown.said.contains("Found    000"), "\(unknown.said)")
     #expect(try await ask("not " + url, only: tool).status == 1)
   }
 

@@ -105,7 +105,7 @@ struct DecisionPageTests {
     let page = try await ServedPage(in: place)
     let browser = try await page.browse("/run/work", of: page.invite("ada"))
     try await browser.press("[data-decision=rerun] a")
-    try await browser.see("its supervisor was killed")
+    try await browser.see("the process that watched it was killed")
     try await browser.press(".confirmation button")
     try await browser.see("2 steps done")
     try await browser.press("[data-decision=rollback] a")

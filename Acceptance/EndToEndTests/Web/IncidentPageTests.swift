@@ -47,7 +47,7 @@ struct IncidentPageTests {
     try await browser.see("Accept as done")
     let doubt = try await browser.text(".card.doubt")
     #expect(doubt.contains("Migrate: unknown whether it completed"), "\(doubt)")
-    #expect(doubt.contains("its supervisor was killed"), "\(doubt)")
+    #expect(doubt.contains("the process that watched it was killed"), "\(doubt)")
     try await expectOwnAddresses()
     try await browser.press("[data-decision=accept] button")
 

@@ -34,7 +34,7 @@ extension RunStore {
 
   /// The start of what a file action with an `apply` has printed; nil for any other task.
   @MainActor private func fileOutput(of task: TaskState, _ state: RunState) async -> String? {
-    guard state.index.step(task.id.step)?.apply != nil,
+    guard state.index.step(task.id.step)?.apply != nil || !state.index.applies(after: task.id).isEmpty,
       let key = state.lastForwardAttempt(of: task)?.id,
       let pieces = try? await output(
         of: state.runID, key: key, .output, from: OutputPosition(), limit: 4096)

@@ -22,8 +22,8 @@ struct GuardRules: FilePass {
   private func reportPipeline(_ range: SourceRange) {
     report(
       .guardPipeline,
-      "a pipeline hides failures of its earlier commands, so this guard could fail open",
-      range, help: "write \(Self.example)")
+      "a pipeline hides failures of its earlier commands, so an error could count as an answer",
+      range, help: "to search a command's output, write `COMMAND` says \"TEXT\"; otherwise \(Self.example)")
   }
 
   func mark(_ offset: Int, in code: CodeSyntax) -> SourceRange {
@@ -59,7 +59,7 @@ struct GuardRules: FilePass {
       report(
         .guardPipeline,
         "a pipeline in \(pipeline.shown(from: command)) hides failures of its earlier commands, "
-          + "so this guard could fail open",
+          + "so an error could count as an answer",
         code.range, help: "use two commands in the function: \(Self.functionExample)",
         notes: [.init(text: "written here", place: pipeline.place)])
     }

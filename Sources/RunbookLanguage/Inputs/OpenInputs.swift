@@ -32,7 +32,8 @@ extension Binder {
       binder.report(
         .openInput, "input `\(input.name)` takes any text, and selects \(what)", at: input.origin,
         help:
-          "add `in [\"…\"]` or `matching \"…\"`, or `restricted` to keep it from guests with limited rights",
+          "limit its values with `in [\"…\"]` or `matching \"…\"`; or add `restricted`, so that people "
+          + "whom you invite with limited rights can't set it",
         severity: .warning)
     }
     return binder.diagnostics.inReadingOrder()

@@ -363,7 +363,8 @@ extension Binder {
   /// Advice for a site that has no such hosts.
   private func wayWithout(_ group: GroupDeclaration) -> String {
     guard let step = PlanIndex(plan).steps.first(where: { $0.group == group.id }) else { return "" }
-    return "; if you have no such hosts, remove what needs them, such as `\(step.path)`"
+    return "; if you have no such hosts, remove the steps on `\(group.name)`, "
+      + "such as step `\(step.path)` at \(step.origin.file):\(step.origin.line)"
   }
 
   private func list(_ words: [String]) -> String {

@@ -167,7 +167,7 @@ struct ReportPage {
     var item = item("❌ " + what, why)
     if !row.asked.isEmpty {
       item.details.append(
-        ReportBlock.Item(name: words("asked", "demandé"), value: row.asked, isCode: true))
+        ReportBlock.Item(name: words("check", "contrôle"), value: row.asked, isCode: true))
     }
     if let found = words.found(row) {
       item.details.append(self.item(words("found", "constaté"), found))

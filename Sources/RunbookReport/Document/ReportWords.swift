@@ -129,7 +129,7 @@ package struct ReportWords: Sendable {
         "it was cancelled, but exited with 0",
         "l'action a été annulée, mais s'est terminée avec le code 0")
     case .wrapperDied:
-      self("its supervisor was killed", "son superviseur a été tué de l'extérieur")
+      self("the process that watched it was killed", "le processus qui la surveillait a été tué")
     case .claimTorn: self("its claim is incomplete", "sa revendication est incomplète")
     case .overdue:
       self("it is overdue on its host", "son hôte ne la termine pas dans les temps")

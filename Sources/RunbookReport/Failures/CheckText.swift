@@ -3,23 +3,20 @@ import RunbookCore
 /// The lines that describe a check: what was asked, what was found, what to do.
 struct CheckText {
   let state: RunState
-  /// The column at which source locations and remarks begin.
-  static let remarkColumn = 60
 
   func lines(_ check: Check, _ answer: ProbeAnswer?, of task: TaskState) -> [Line] {
     guard let step = state.index.step(task.id.step) else { return [] }
     let call = NamedCall((answer?.errorText ?? []).split(separator: 10).map { Printable.text(bytes: $0) })
     let question = (check.isNegated ? "not " : "") + (call.asked ?? asked(check))
-    var lines = [Self.line("asked", question, remark: check.origin.place)] + call.answerLines
+    var lines = Detail.check.lines(question, remark: check.origin.place) + call.answerLines
     if let answer {
-      lines.append(
-        Self.line("found", found(answer, step, call), remark: "(" + remarks(check, answer, task) + ")"))
+      lines += Detail.found.lines(found(answer, step, call), remark: "(" + remarks(check, answer, task) + ")")
     }
     if answer == nil, let values = values(in: check, step, task.id) {
-      lines.append(Self.line("found", values))
+      lines.append(Detail.found.line(values))
     }
     if let answer, call.asked == nil, let line = Self.translation(check, answer)?.line {
-      lines.append(Self.line("write", line, remark: "where \(answer.status) means no"))
+      lines += Detail.rewrite.lines(line, remark: "if \(answer.status) means no")
     }
     if let answer, answer.answer == .cannotTell, step.user != nil {
       // The runbook's own remedy is for a check that ran.
@@ -33,7 +30,7 @@ struct CheckText {
   }
 
   static func lines(remedy: String) -> [Line] {
-    remedy.split(separator: "\n").enumerated().map { line($0 == 0 ? "do" : "", String($1)) }
+    Detail.toDo.lines(remedy.split(separator: "\n").map(String.init))
   }
 
   /// Suggests a rewritten check that maps its exit status to 1. Only 1 means "no" here, since any other
@@ -55,19 +52,6 @@ struct CheckText {
     let isOpen = answer.stage == .unless || check.isNegated
     let exit = isOpen ? "exit $(($? == \(answer.status) ? 1 : $?))" : "exit 1"
     return (keyword + (check.isNegated ? " not" : "") + " `\(code.text) || \(exit)`", "|| " + exit)
-  }
-
-  /// `    asked   findmnt …        runbooks/parts/precheck.runbook:14`
-  static func line(_ label: String, _ text: String, remark: String = "") -> Line {
-    var line = Line("    ")
-    line.append(label, .quiet)
-    line.pad(to: 12, gap: 2)
-    line.append(exact: text)
-    if !remark.isEmpty {
-      line.pad(to: remarkColumn, gap: 3)
-      line.append(remark, .quiet)
-    }
-    return line
   }
 
   /// The check's text without backticks and without a leading `not`, which the caller adds.
@@ -103,6 +87,11 @@ struct CheckText {
     var parts = [
       answer.timedOut ? "timed out" : answer.hasGivenUp ? "it gave up" : FailureWords.statusText(answer.status)
     ]
+    if case .code = check.subject, answer.answer == .cannotTell, !answer.timedOut, !answer.hasGivenUp,
+      (2...125).contains(answer.status)
+    {
+      parts[0] += ": only 0 is yes, and only 1 is no"
+    }
     // The HTTP status was as expected, so the body decided.
     if case .http(_, _, .some) = check.subject, answer.status == 0 { parts = ["the body"] }
     if let duration = answer.duration { parts.append(DurationText.of(duration)) }

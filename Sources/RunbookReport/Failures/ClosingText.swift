@@ -120,7 +120,8 @@ package struct ClosingText {
           : last("was cancelled\(by)", ". To continue:  "))
     case .rolledBack:
       let isWhole = !situation.stillChanged.isPartial
-      let what = isWhole ? "is rolled back" : "is partly rolled back"
+      let hasUndone: Bool = state.tasks.values.contains(where: \.isUndoneWell)
+      let what = isWhole ? "is rolled back" : hasUndone ? "is partly rolled back" : "has undone nothing"
       guard situation.failures.contains(where: { !$0.isRollback && !$0.isCancelled }) else {
         return (hasFailedNow ? failures : []) + notUndone + last(what, ". To start again:  ")
       }
@@ -128,7 +129,10 @@ package struct ClosingText {
       return (hasFailedNow ? failures : []) + notUndone + last("failed", "; \(subject) \(what). To start again:  ")
     case .closed: return owed + noReturn + alternatives + closed
     case .rollbackFailed:
-      return failures + notUndone + owed + alternatives + last("stopped during " + (state.corrections.rewind == nil ? "rollback" : "its rewind"), ". After fixing it:  ")
+      return failures + notUndone + owed + alternatives
+        + (state.corrections.rewind == nil
+          ? last("stopped during rollback", ". After fixing it, to retry the rollback:  ")
+          : last("stopped during its rewind", ". After fixing it:  "))
     }
   }
 
@@ -173,7 +177,7 @@ package struct ClosingText {
     case .skipRollback where state.reinstated.contains { state.tasks[$0]?.hasFailed == true }:
       return offer("To roll back without that temporary change")
     case .skipRollback: return offer("To leave that change in place and continue")
-    case .unlock(let holder): return offer("If the state of run \(holder) is gone for good")
+    case .unlock(let holder): return offer("Only if run \(holder) no longer runs, and its state is lost")
     case .close: return offer("To leave everything as it is")
     case .resumeWithout, .rollbackWithout: return awaited.offer(command)
     case .resumeOverriding([.skippedGuard]) where state.lacksApproval: return offer("To continue without that approval")
@@ -250,9 +254,10 @@ package struct ClosingText {
   private func lines(lockedOn host: String, holder: String) -> [Line] {
     var line = Line()
     line.append(ShownState.failed.glyph)
-    line.append(" a lock of this run is held on \(host)", .strong)
+    line.append(" " + host, .strong)
     line.append(": " + holder)
-    return [line] + owed + alternatives + last("stopped", ". Once it is released:  ") + LockText(state).lines
+    let remedy: Line = Detail.toDo.line("wait for its holder to end, or resume or cancel that run where it was started")
+    return [line, remedy] + owed + alternatives + last("stopped", ". Once it is released:  ") + LockText(state).lines
   }
 
   /// For an interrupted run whose journal can't be written; all earlier events are safe.
@@ -380,7 +385,7 @@ package struct ClosingText {
         line.append(": its lasting output could not be read again")
         lines.append(line)
         let said: String = Printable.firstLine(answers.last?.errorText ?? []).0
-        if !said.isEmpty { lines.append(CheckText.line("said", Printable.head(of: said, width: 300))) }
+        if !said.isEmpty { lines.append(Detail.output.line(Printable.head(of: said, width: 300))) }
         continue
       }
       line.append(

@@ -45,15 +45,15 @@ package struct DoubtText {
       " " + (isRollback ? "the rollback of " : "") + id.step + state.place([id]), .strong)
     if doubt == .valueLost, let mixed = MixedRollback(of: id, in: state) {
       head.append(": not started, because it would mix two versions")
-      return [head, CheckText.line("known", mixed.text)] + lostValues(id)
+      return [head, Detail.cause.line(mixed.text)] + lostValues(id)
     }
     if doubt == .valueLost {
       head.append(": not started, because it needs a value that is lost")
       return [head] + lostValues(id)
     }
     head.append(": unknown whether it completed")
-    var lines = [head, CheckText.line("known", known(task, doubt))]
-    if !isRollback, let asked = asked(task, step) { lines.append(CheckText.line("asked", asked)) }
+    var lines = [head] + known(task, doubt)
+    if !isRollback, let asked = asked(task, step) { lines.append(Detail.check.line(asked)) }
     return lines
   }
 
@@ -67,20 +67,13 @@ package struct DoubtText {
       case .changed: "the secret output \(name) has changed, and its old value was not stored"
       }
     }
-    return known.map { CheckText.line("known", $0) }
+    return known.map { Detail.cause.line($0) }
   }
 
   private func decisions(_ open: OpenDoubt) -> [Line] {
-    let choices = open.choices.map { (command: commands.text(of: $0, state), meaning: meaning(of: $0, open)) }
-    var lines: [Line] = []
-    let longest = 12 + (choices.map { Printable.width($0.command) }.max() ?? 0)
-    for (position, (command, meaning)) in choices.enumerated() {
-      var line = CheckText.line(position == 0 ? "decide" : "", command)
-      line.pad(to: max(CheckText.remarkColumn, longest + 3))
-      line.append(meaning, .quiet)
-      lines.append(line)
+    open.choices.enumerated().flatMap { position, choice in
+      (position == 0 ? Detail.decide : .continued).lines(commands.text(of: choice, state), remark: meaning(of: choice, open))
     }
-    return lines
   }
 
   /// The effect of a choice on the tasks in doubt.
@@ -115,24 +108,17 @@ package struct DoubtText {
     }
   }
 
-  private func known(_ task: TaskState, _ doubt: Doubt) -> String {
-    var parts: [String] = []
-    if let key = task.attempts.last, let attempt = state.attempts[key] {
-      parts.append("started " + clock.time(attempt.startedAt))
-      parts.append(FailureWords.of(doubt, host: task.id.host))
-      let command = commands.logs(state.runID, state.commandName(of: task.id))
-      if let count = lineCounts[task.id], count > 0 {
-        parts.append("\(Words.count(count, "line")) of output kept (\(command))")
-      } else if attempt.output.kept + attempt.error.kept > 0 {
-        let size = Words.size(attempt.output.kept + attempt.error.kept)
-        parts.append("\(size) of output kept (\(command))")
-      } else {
-        parts.append("no output")
-      }
-    } else {
-      parts.append(FailureWords.of(doubt, host: task.id.host))
-    }
-    return parts.joined(separator: ", ")
+  private func known(_ task: TaskState, _ doubt: Doubt) -> [Line] {
+    let cause: Line = Detail.cause.line(FailureWords.of(doubt, host: task.id.host))
+    guard let key = task.attempts.last, let attempt = state.attempts[key] else { return [cause] }
+    let bytes: Int = attempt.output.kept + attempt.error.kept
+    let count: Int = lineCounts[task.id] ?? 0
+    let amount: String = count > 0 ? Words.count(count, "line") : Words.size(bytes)
+    let command: String = commands.logs(state.runID, state.commandName(of: task.id))
+    return [
+      cause, Detail.started.line(clock.time(attempt.startedAt)),
+      Detail.output.line(count + bytes == 0 ? "none" : "\(amount):  \(command)"),
+    ]
   }
 
   private func asked(_ task: TaskState, _ step: Step) -> String? {
@@ -142,8 +128,7 @@ package struct DoubtText {
       return step.checks.isEmpty ? "the step has no check to verify it" : unknownOutput(task, step)
     }
     let text = step.checks[answer.index].text.filter { $0 != "`" }
-    return "its check (\(text)): "
-      + (answer.answer == .cannotTell ? "inconclusive" : "fails")
+    return text + (answer.answer == .cannotTell ? " (inconclusive)" : " (fails)")
   }
 
   /// Explains a doubt that remains although the checks hold: an output printed by the action is unknown.
@@ -152,6 +137,6 @@ package struct DoubtText {
       !task.outputsSet.contains($0.name)
     }
     guard let unknown, task.lastAnswers.contains(where: { $0.stage == .check }) else { return nil }
-    return "its check passes, but its output \(unknown.name) may be incomplete"
+    return "passes, but the output \(unknown.name) may be incomplete"
   }
 }

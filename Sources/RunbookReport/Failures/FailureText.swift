@@ -3,9 +3,9 @@ import RunbookCore
 /// Everything that failed in a run: what was asked, what was found, what to do.
 ///
 ///     ✗ precheck/xfs on db-slave-01: the check does not hold
-///         asked   findmnt -no FSTYPE /data   says "xfs"     runbooks/parts/precheck.runbook:14
-///         found   ext4                                      (exit status 0, 0.1s)
-///         do      mount the XFS volume
+///         Check    findmnt -no FSTYPE /data says "xfs"   parts/precheck.runbook:14
+///         Found    ext4                                   (exit status 0, 0.1s)
+///         To do    mount the XFS volume
 package struct FailureText {
   let state: RunState
   let commands: Commands
@@ -33,7 +33,7 @@ package struct FailureText {
     for (path, failure) in stepFailures() {
       lines.append(headline(path, "", FailureWords.of(failure)))
       if let step = state.index.step(path) {
-        lines.append(CheckText.line("at", step.origin.place))
+        lines.append(Detail.source.line(step.origin.place))
       }
     }
     return lines
@@ -121,17 +121,14 @@ package struct FailureText {
     case .action: lines += action(failure)
     case .output(let name, _):
       let origin = step.outputs.first { $0.name == name }?.origin ?? step.origin
-      lines.append(CheckText.line("at", origin.place))
+      lines.append(Detail.source.line(origin.place))
       let calls = [failure.answer?.text, failure.answer?.errorText].map { bytes in
         NamedCall((bytes ?? []).split(separator: 10).suffix(5).map { Printable.text(bytes: $0) })
       }
       for call in calls {
-        if let asked = call.asked { lines += [CheckText.line("asked", asked)] + call.answerLines }
+        if let asked = call.asked { lines += [Detail.ran.line(asked)] + call.answerLines }
       }
-      for (position, said) in calls.flatMap({ $0.others.suffix(3) }).enumerated() {
-        let text = Printable.head(of: said, width: 300)
-        lines.append(CheckText.line(position == 0 ? "said" : "", text))
-      }
+      lines += Detail.output.lines(calls.flatMap { $0.others.suffix(3) }.map { Printable.head(of: $0, width: 300) })
     case .notStarted(let reason): lines += SudoAdvice.lines(for: reason)
     case .download, .group, .unreachable, .cancelled, .unanswered: break
     }
@@ -151,14 +148,10 @@ package struct FailureText {
       (text, origin) = (code.firstLine, code.origin)
     }
     let call = NamedCall(failure.tail)
-    let typed = state.binding.command.map { _ in CheckText.line("ran", state.plan.title ?? "") }
-    var lines = [typed ?? CheckText.line("ran", call.asked ?? text, remark: origin.place)] + call.answerLines
-    for (position, said) in call.others.enumerated() {
-      lines.append(CheckText.line(position == 0 ? "said" : "", said))
-    }
-    lines.append(
-      CheckText.line("all", commands.logs(state.runID, state.commandName(of: task.id))))
-    return lines
+    let typed = state.binding.command.map { _ in [Detail.ran.line(state.plan.title ?? "")] }
+    let ran: [Line] = typed ?? Detail.ran.lines(call.asked ?? text, remark: origin.place)
+    return ran + call.answerLines + Detail.output.lines(call.others)
+      + [Detail.log.line(commands.logs(state.runID, state.commandName(of: task.id)))]
   }
 
   private func headline(_ what: String, _ place: String, _ why: String) -> Line {

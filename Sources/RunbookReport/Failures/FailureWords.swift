@@ -47,8 +47,8 @@ package enum FailureWords {
         ? "it started on another machine, or the state directory of this one was replaced"
         : "the state directory of \(place) is not the one it started with"
     case .cancelled: return "it was cancelled, but exited with 0: it may have finished or given up"
-    case .wrapperDied: return "its supervisor was killed before it recorded the result"
-    case .claimTorn: return "its supervisor's record on \(place) is incomplete"
+    case .wrapperDied: return "the process that watched it was killed, so its result was not recorded"
+    case .claimTorn: return "the record of it on \(place) is incomplete"
     case .overdue: return "it is long overdue, and \(place) has not reported a result"
     case .outputLost:
       return "\(place) lost part of the text that an output is read from"

@@ -46,8 +46,7 @@ struct LeftBehindText {
         head(
           .inDoubt, id.step + state.place([id]),
           " could not be ended: " + Words.survivors(processes)),
-        CheckText.line(
-          "do", "end them on \(Words.host(state.site(of: id))) before anything else runs there"),
+        Detail.toDo.line("end them on \(Words.host(state.site(of: id))) before anything else runs there"),
       ]
     }
   }

@@ -22,7 +22,7 @@ struct LockText {
     line.append(" \(host) still holds " + (names.count == 1 ? "a lock" : "locks"), .strong)
     line.append(" of this run, " + names.map { "\"\($0)\"" }.joined(separator: ", "))
     line.append(": " + Printable.text(problem))
-    return [line, CheckText.line("do", "on \(host):  " + removal)]
+    return [line, Detail.toDo.line("on \(host):  " + removal)]
   }
 
   /// A command that removes the lock files which name this run, in the format of `lock.sh`. `-type f` keeps

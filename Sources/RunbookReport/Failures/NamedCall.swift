@@ -17,7 +17,7 @@ struct NamedCall {
     }
   }
 
-  var answerLines: [Line] { answer.map { [CheckText.line("answer", $0)] } ?? [] }
+  var answerLines: [Line] { answer.map { [Detail.answer.line($0)] } ?? [] }
 
   private static func text(after label: String, in line: String) -> String? {
     line.hasPrefix(label)

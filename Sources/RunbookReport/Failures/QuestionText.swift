@@ -10,18 +10,18 @@ struct QuestionText {
   func asked(_ ids: [TaskID]) -> [Line] {
     answeredTogether(ids).flatMap { ids in
       let step = ids[0].step
-      let label = state.index.step(step)?.askedValue == nil ? "yes" : "do"
-      return question(ids) + [line(label, .approve(step)), line("no", .deny(step))]
+      let label: Detail = state.index.step(step)?.askedValue == nil ? .approve : .answer
+      return question(ids) + [line(label, .approve(step)), line(.deny, .deny(step))]
     }
   }
 
   /// For a stopped run. The command that says yes also resumes, so it closes the whole text.
   var waiting: [Line] {
-    answeredTogether(state.questions).flatMap { question($0) + [line("no", .deny($0[0].step))] }
+    answeredTogether(state.questions).flatMap { question($0) + [line(.deny, .deny($0[0].step))] }
   }
 
-  private func line(_ label: String, _ command: NextCommand) -> Line {
-    CheckText.line(label, commands.text(of: command, state))
+  private func line(_ label: Detail, _ command: NextCommand) -> Line {
+    label.line(commands.text(of: command, state))
   }
 
   /// One answer counts for all hosts of a step, or of its batch.

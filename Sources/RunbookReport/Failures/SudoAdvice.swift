@@ -23,6 +23,6 @@ enum SudoAdvice {
     guard message.contains("sudo: ") || message.contains("sudo-rs: "),
       let known = remedies.first(where: { message.contains($0.message) })
     else { return [] }
-    return [CheckText.line("do", known.remedy)]
+    return [Detail.toDo.line(known.remedy)]
   }
 }

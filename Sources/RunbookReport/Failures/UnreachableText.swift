@@ -3,8 +3,8 @@ import RunbookCore
 /// Unreachable hosts, grouped if their messages are the same.
 ///
 ///     ✗ db-2 and db-3 can't be reached: connection refused
-///         missed  gather/facts and gather/logs
-///         do      see whether sshd runs there
+///         Not run  gather/facts and gather/logs
+///         To do    see whether sshd runs there
 struct UnreachableText {
   struct Entry {
     var host: Target
@@ -50,10 +50,10 @@ struct UnreachableText {
     if !likeness.missed.isEmpty {
       // A step in a loop is missed once for each item.
       var named: Set<StepPath> = []
-      lines.append(CheckText.line("missed", Words.list(likeness.missed.filter { named.insert($0).inserted })))
+      lines.append(Detail.notRun.line(Words.list(likeness.missed.filter { named.insert($0).inserted })))
     }
     if let remedy = isAlone ? entries[0].remedy : likeness.remedy {
-      lines.append(CheckText.line("do", remedy))
+      lines.append(Detail.toDo.line(remedy))
     }
     return lines
   }

@@ -15,3 +15,13 @@ package struct RunEvidence: Sendable {
 
   package init() {}
 }
+
+extension RunEvidence {
+  /// Whether every action that this `apply` would follow has refused to change its file.
+  func hasRefusedFiles(of apply: TaskID, in state: RunState) -> Bool {
+    guard files.values.contains(.unchanged) else { return false }
+    return state.tasks.values
+      .filter { $0.isTouched && ($0.id == apply || state.index.applies(after: $0.id).contains(apply)) }
+      .allSatisfy { files[$0.id] == .unchanged }
+  }
+}

@@ -29,7 +29,7 @@ package struct StillChanged: Sendable {
       let task = state.tasks[id]
       // An action in flight may yet run its own `apply`.
       if state.outcome == nil, task?.phase == .inFlight { return false }
-      if let evidence { return evidence.files[id] != .unchanged }
+      if let evidence { return !evidence.hasRefusedFiles(of: id, in: state) }
       // Only its output tells whether a failed action has written its file.
       return task?.hasFailed != true || state.index.step(id.step)?.apply == nil
     }

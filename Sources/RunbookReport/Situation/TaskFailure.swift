@@ -70,12 +70,18 @@ package struct TaskFailure: Sendable {
       ColouredText.plain(state.text($0, for: task.id, environment: step.environment))
     }
     let isTimedOut = if case .action(_, timedOut: true) = cause { true } else { false }
-    explanation =
-      isVerdict
-      ? Phrase(english: "see the result", french: "voir le résultat")
-      : isRollback || !isTimedOut ? nil : step.action?.kind.timeoutExplanation
     tail = (isRollback ? evidence.undoTails : evidence.tails)[task.id] ?? []
-    isWritten = !isRollback && evidence.files[task.id] == .written
+    isWritten = !isRollback && step.apply != nil && evidence.files[task.id] == .written
+    if isVerdict {
+      explanation = Phrase(english: "see the result", french: "voir le résultat")
+    } else if isTimedOut {
+      explanation = isRollback ? nil : step.action?.kind.timeoutExplanation
+    } else if case .action(1...128, _) = cause, step.changesFiles, !isRollback, !isWritten, !tail.isEmpty {
+      // The exit status is Reprise's own, and the output says what it means.
+      explanation = Phrase(english: "the action failed", french: "l'action a échoué")
+    } else {
+      explanation = nil
+    }
   }
 }
 

@@ -182,8 +182,8 @@ package struct ForecastText {
 
   private func findings(_ row: ForecastRow) -> [Line] {
     var lines: [Line] = []
-    if let said = said(row) { lines.append(CheckText.line("found", said)) }
-    if let remedy = remedy(row) { lines.append(CheckText.line("do", remedy)) }
+    if let said = said(row) { lines.append(Detail.found.line(said)) }
+    if let remedy = remedy(row) { lines.append(Detail.toDo.line(remedy)) }
     return lines
   }
 
@@ -283,7 +283,7 @@ package struct ForecastText {
       let now = answer == .cannotTell ? "is currently inconclusive" : "currently fails"
       let text = check(row.task, stage, position).map { ": \($0.text)" } ?? ""
       return stage == .output ? "an output can't be read now" : "\(what) \(now)\(text)"
-    case .unknown(let why): return "unknown \(why.text)"
+    case .unknown(let why): return "unknown " + why.sentence
     case .noAnswer(let reason):
       return isAway(row) ? "can't be reached" : "did not respond: \(reason)"
     }
@@ -402,7 +402,18 @@ package struct ForecastText {
 }
 
 extension ForecastRow.Reason {
-  /// Follows "can't be known".
+  /// For people: without quotes, names read as words of the sentence.
+  fileprivate var sentence: String {
+    switch self {
+    case .after(let step): "before `\(step)` has run"
+    case .concurrent(let step): "because `\(step)` runs at the same time"
+    case .output(let name, let step): "before `\(step)` has set `\(name)`"
+    case .blocked(let step): "as the run would stop at `\(step)` first"
+    case .timing, .notReached, .alternative, .secret: text
+    }
+  }
+
+  /// The `reason` in JSON. Follows "can't be known".
   fileprivate var text: String {
     switch self {
     case .after(let step): "before \(step) has run"

@@ -87,7 +87,7 @@ extension Line {
   }
 
   /// The screen width to assume when the real one is not known.
-  private static let usualWidth = 80
+  static let usualWidth = 80
 
   /// Appends a command to copy, or puts it on a second line if it does not fit.
   package func ending(with command: String, onOwnLine: Bool = false) -> [Line] {

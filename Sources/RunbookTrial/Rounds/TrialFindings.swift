@@ -8,7 +8,7 @@ struct TrialFindings {
   private let index: PlanIndex
   private let redactor: Redactor
   /// For a step that fails.
-  private let advice: String
+  private let advice: @Sendable (Step?) -> String
   private(set) var all: [RehearsalFinding] = []
   /// The names of the items and checks that have a finding.
   private(set) var reported: Set<String> = []
@@ -16,7 +16,7 @@ struct TrialFindings {
 
   private static let mostItems: Int = 6
 
-  init(_ plan: Plan, hiding redactor: Redactor, advice: String) {
+  init(_ plan: Plan, hiding redactor: Redactor, advice: @escaping @Sendable (Step?) -> String) {
     (index, self.redactor, self.advice) = (PlanIndex(plan), redactor, advice)
   }
 
@@ -87,7 +87,7 @@ struct TrialFindings {
     let remedy =
       failure.isRollback
       ? "fix its `rollback`; it must work wherever the run stops"
-      : advice
+      : advice(failure.step.flatMap { index.step($0) })
     add(
       RehearsalFinding(
         step: failure.step, text: failure.text + when, details: failure.details,

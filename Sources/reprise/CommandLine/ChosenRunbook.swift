@@ -9,12 +9,12 @@ import RunbookSystem
 struct ChosenRunbook: ParsableArguments {
   @Argument(help: "A runbook name, or a path ending in .runbook.")
   var name: String
-  @OptionGroup var environment: EnvironmentOption
-  @OptionGroup var given: InputOptions
-  @OptionGroup var limit: LimitOption
-  @OptionGroup var steps: StepOptions
+  @OptionGroup(title: HelpSection.common) var given: InputOptions
+  @OptionGroup(title: HelpSection.common) var limit: LimitOption
+  @OptionGroup(title: HelpSection.common) var environment: EnvironmentOption
+  @OptionGroup(title: HelpSection.steps) var steps: StepOptions
   @OptionGroup var override: OverrideOption
-  @OptionGroup var givenHosts: HostOptions
+  @OptionGroup(title: HelpSection.login) var givenHosts: HostOptions
   @OptionGroup var place: RunbookOptions
   /// For `reprise serve`: the guest may not override safeguards.
   @Flag(help: .private) var keepApprovals: Bool = false

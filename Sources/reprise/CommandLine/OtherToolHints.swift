@@ -52,7 +52,7 @@ enum OtherToolHints {
     (["-e", "--extra-vars"], "--input", "with a value for an input"),
     (["-t", "--tags"], "--only", "only some steps or phases"),
     (["--skip-tags"], "--skip", "without some steps or phases"),
-    (["--start-at-task"], "--start-at", "from a later step"),
+    (["--start-at-task", "--from"], "--start-at", "from a later step"),
     (["-K", "--ask-become-pass"], "--ask-sudo-password", "with a password for sudo"),
   ]
 

@@ -7,14 +7,14 @@ import RunbookSystem
 
 /// `--adopt`, `--rewind` and `--rewind-to`.
 extension ResumeCommand {
-  var readsRunbook: Bool { adopt || rewind }
-  var corrects: Bool { readsRunbook || rewindTo != nil }
+  var readsRunbook: Bool { edits.adopt || edits.rewind }
+  var corrects: Bool { readsRunbook || edits.rewindTo != nil }
 
   /// The options given so far, apart from decisions, to repeat in a suggested command.
   var otherOptions: String { otherOptions(adopting: true) }
 
   func otherOptions(adopting: Bool) -> String {
-    var words = skipRollback.flatMap { ["--skip-rollback", $0] }
+    var words = decided.skipRollback.flatMap { ["--skip-rollback", $0] }
     if adopting { words += given.inputs.flatMap { ["--input", $0] } }
     words += answers.words.flatMap { ["--answer", $0] }
     words += override.given.flatMap { ["--override", $0] }
@@ -25,8 +25,8 @@ extension ResumeCommand {
 
   @MainActor func correction(of state: RunState) async throws -> RunCorrection {
     let wish = CorrectionReview.Wish(
-      rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) },
-      without: without.hosts, rewinds: rewind, target: rewindTo.map { TaskName($0) })
+      rerun: decided.rerun.map { TaskName($0) }, accepted: decided.accept.map { TaskName($0) },
+      without: without.hosts, rewinds: edits.rewind, target: edits.rewindTo.map { TaskName($0) })
     guard readsRunbook else { return RunCorrection(edited: nil, changedFiles: [], wish: wish) }
     let edited = try EditedRunbook.of(
       state, inputs: given.values(for: state.plan.inputs), inventory: given.inventory)
@@ -51,7 +51,7 @@ extension ResumeCommand {
     if let refusal = review.refusal {
       throw .cannotRewind(refusal, state, manner.commands, given: otherOptions)
     }
-    if rewind, review.isEmpty, let choices = await choicesAboutSecrets(of: state, manner.commands) {
+    if edits.rewind, review.isEmpty, let choices = await choicesAboutSecrets(of: state, manner.commands) {
       manner.output.write(choices.rendered(manner.style))
       return .stopped
     }
@@ -103,7 +103,7 @@ extension ResumeCommand {
       + changedFiles.map(\.path).withoutRepeats
     for file in edited {
       let line = Line(
-        "\(file) has changed; run \(state.runID) continues with the original. To see the changes:  "
+        "\(file) has changed; run \(state.runID) continues with the original. To review your edit and use it:  "
       )
       Output.error.write(
         line.ending(with: manner.commands.resume(state.runID, " --adopt"))
@@ -131,7 +131,7 @@ extension ResumeCommand {
   /// `--rewind-to` would repeat the code that the operator has just corrected, so what it offers includes the edit.
   @MainActor func offeringEdits(of state: RunState) -> ResumeCommand {
     var command = self
-    if !readsRunbook, !consent.confirmsAll, isEdited(state) { command.rewind = true }
+    if !readsRunbook, !consent.confirmsAll, isEdited(state) { command.edits.rewind = true }
     return command
   }
 

@@ -24,12 +24,12 @@ extension ResumeCommand {
   /// The options that `otherOptions` leaves out.
   private var decisions: [String] {
     let flags: [(String, Bool)] = [
-      ("--adopt", adopt), ("--rewind", rewind), ("--ignore-drift", ignoreDrift),
+      ("--adopt", edits.adopt), ("--rewind", edits.rewind), ("--ignore-drift", ignoreDrift),
       ("--yes", consent.confirmsAll),
     ]
     let options: [(String, [String])] = [
-      ("--rewind-to", rewindTo.map { [$0] } ?? []), ("--rerun", rerun), ("--accept", accept),
-      ("--approve", approve), ("--seen", seen.map { [$0] } ?? []),
+      ("--rewind-to", edits.rewindTo.map { [$0] } ?? []), ("--rerun", decided.rerun), ("--accept", decided.accept),
+      ("--approve", decided.approve), ("--seen", seen.map { [$0] } ?? []),
     ]
     return flags.filter(\.1).map(\.0)
       + options.flatMap { name, values in values.flatMap { [name, $0] } }

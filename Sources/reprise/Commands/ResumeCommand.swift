@@ -44,51 +44,31 @@ struct ResumeCommand: Command {
   static let isOutputOnly = false
 
   @Argument(help: "A run id, id prefix or runbook name.") var run: String?
-  @Option(
-    help: ArgumentHelp("A task to run again: in doubt or, once confirmed, finished; may be repeated.", valueName: "step[@host]")
-  )
-  var rerun: [String] = []
-  @Option(
-    help: ArgumentHelp(
-      "A task to take as done: in doubt, edited, or failed and finished by hand; may be repeated.", valueName: "step[@host]")
-  )
-  var accept: [String] = []
-  @Option(
-    help: ArgumentHelp(
-      "A failed rollback to skip, leaving its change in place; may be repeated.",
-      valueName: "step[@host]"))
-  var skipRollback: [String] = []
-  @Option(help: ArgumentHelp("A waiting step to approve; may be repeated.", valueName: "step"))
-  var approve: [String] = []
+  @OptionGroup(title: HelpSection.common) var decided: DecisionOptions
+  @OptionGroup(title: HelpSection.edits) var edits: EditOptions
   @Option(
     help: ArgumentHelp(
       "With --approve, --adopt, --rerun or a rewind: only if the question or the change is the one that was shown with this mark.",
       valueName: "mark"))
   var seen: String?
-  @Flag(help: "Continue with the edited runbook, after showing what changed.")
-  var adopt = false
-  @Flag(help: "Like --adopt, but first undo the run back to the first step that differs.")
-  var rewind = false
-  @Option(help: ArgumentHelp("Undo the run back to this step or phase, and go forward again.", valueName: "step[#batch]"))
-  var rewindTo: String?
   @OptionGroup var override: OverrideOption
   @Flag(help: "Override all those safeguards but the last five. Prefer --override.")
   var ignoreDrift = false
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
-  @OptionGroup var answers: AnswerOptions
-  @OptionGroup var limit: LimitOption
-  @OptionGroup var without: WithoutOption
-  @OptionGroup(title: "With --adopt") var given: InputOptions
-  @OptionGroup var hosts: HostOptions
+  @OptionGroup(title: HelpSection.common) var answers: AnswerOptions
+  @OptionGroup(title: HelpSection.hosts) var limit: LimitOption
+  @OptionGroup(title: HelpSection.hosts) var without: WithoutOption
+  @OptionGroup(title: HelpSection.edits) var given: InputOptions
+  @OptionGroup(title: HelpSection.login) var hosts: HostOptions
   @OptionGroup var driving: DrivingOptions
-  @OptionGroup var consent: ConsentOptions
+  @OptionGroup(title: HelpSection.common) var consent: ConsentOptions
   @OptionGroup var common: CommonOptions
 
   mutating func validate() throws {
-    if let task = rerun.first(where: accept.contains) {
+    if let task = decided.rerun.first(where: decided.accept.contains) {
       throw ValidationError("--rerun and --accept both name \(task): choose one")
     }
-    if seen != nil, !corrects, approve.count != 1, rerun.isEmpty || !approve.isEmpty {
+    if seen != nil, !corrects, decided.approve.count != 1, decided.rerun.isEmpty || !decided.approve.isEmpty {
       throw ValidationError("--seen needs --adopt, --rerun or a single --approve")
     }
   }
@@ -105,7 +85,7 @@ struct ResumeCommand: Command {
       throw CommandError.usage("run \(summary.id) never started, so there is nothing to resume", help: record.reason)
     }
     if !readsRunbook, !given.inputs.isEmpty || given.inventory != nil {
-      let decisions = rewindTo.map { ["--rewind-to", $0] } ?? rerun.flatMap { ["--rerun", $0] } + accept.flatMap { ["--accept", $0] }
+      let decisions = edits.rewindTo.map { ["--rewind-to", $0] } ?? decided.rerun.flatMap { ["--rerun", $0] } + decided.accept.flatMap { ["--accept", $0] }
       let wish = (["--adopt"] + decisions).map { " " + Commands.quoted($0) }.joined() + otherOptions
       throw CommandError.usage(
         "a run keeps the inputs and the inventory that it started with",
@@ -113,12 +93,12 @@ struct ResumeCommand: Command {
           + "`\(manner.commands.resume(summary.id, wish))`")
     }
     if case .ended(.succeeded) = summary.state {
-      guard !rewind, rewindTo == nil else {
+      guard !edits.rewind, edits.rewindTo == nil else {
         throw CommandError.usage(
           "run \(summary.id) is done, so it can't rewind",
           help: "undo it with `\(manner.commands.rollback(summary.id))`, then start a new run")
       }
-      guard run != nil || (rerun + accept + approve + skipRollback + without.hosts).isEmpty else {
+      guard run != nil || (decided.rerun + decided.accept + decided.approve + decided.skipRollback + without.hosts).isEmpty else {
         throw CommandError.usage(
           "no run can be resumed: the last one, \(summary.id), is done",
           help: "what ran, and how it ended: `\(manner.commands.runs())`")
@@ -151,14 +131,14 @@ struct ResumeCommand: Command {
         throw try await rolledBack(summary, manner, store)
       }
       let state = try await store.state(of: summary.id)
-      if case let offering = offeringEdits(of: state), offering.rewind != rewind { return try await offering.execute() }
+      if case let offering = offeringEdits(of: state), offering.edits.rewind != edits.rewind { return try await offering.execute() }
       let read = try await self.correction(of: state)
       if let stop = try await agree(to: read, state, manner) { return stop }
       correction = read
     }
     let resumeOptions = GivenOptions(
-      rerun: rerun.map { TaskName($0) }, accepted: accept.map { TaskName($0) }, approved: approve,
-      skippedRollbacks: skipRollback.map { TaskName($0) },
+      rerun: decided.rerun.map { TaskName($0) }, accepted: decided.accept.map { TaskName($0) }, approved: decided.approve,
+      skippedRollbacks: decided.skipRollback.map { TaskName($0) },
       ignoresDrift: ignoreDrift, overrides: overrides, only: only?.sorted(), without: without.hosts,
       seen: corrects ? nil : seen, correction: correction, mayRepeatChanges: consent.confirmsAll)
     let resumed: Result<RunSession, ResumeProblem>
@@ -185,7 +165,7 @@ struct ResumeCommand: Command {
         help: "go back instead: `\(manner.commands.resume(summary.id, " --rewind-to " + Commands.quoted(step)))`, "
           + "or add `--override skipped-guard`")
     case .failure(.repeatsChanges(let tasks, let mark)):
-      let words = rerun.flatMap { ["--rerun", $0] } + accept.flatMap { ["--accept", $0] }
+      let words = decided.rerun.flatMap { ["--rerun", $0] } + decided.accept.flatMap { ["--accept", $0] }
       let again = words.map { " " + Commands.quoted($0) }.joined() + otherOptions(adopting: false) + " --seen " + mark
       throw CommandError.usage(
         "already finished, and not in doubt: " + Words.list(tasks.map(\.description), most: 8),
@@ -262,7 +242,7 @@ struct ResumeCommand: Command {
 
   /// The process that drives a run can be told to leave hosts behind, but takes no other option.
   private var asksNothingElse: Bool {
-    [rerun, accept, approve, skipRollback, override.given].allSatisfy(\.isEmpty) && answers.presets.isEmpty
+    [decided.rerun, decided.accept, decided.approve, decided.skipRollback, override.given].allSatisfy(\.isEmpty) && answers.presets.isEmpty
       && !corrects && !ignoreDrift && !json && driving.expectedEvents == nil
   }
 

@@ -57,8 +57,10 @@ struct RollbackCommand: Command {
       // A rollback never defaults to the last run: the operator must name it.
       throw CommandError.usage(
         "specify the run to roll back",
-        help: "the last one is of \(summary.identity) (\(summary.word)): "
-          + "`\(manner.commands.rollback(summary.id))`")
+        help: summary.isOneOff
+          ? "the last run was a one-off command, which has no rollback; `\(manner.commands.runs())` lists the others"
+          : "the last run, of \(summary.identity), is \(summary.id) (\(summary.word)). To undo it: "
+            + "`\(manner.commands.rollback(summary.id))`")
     }
     if let record = summary.notStarted {
       throw CommandError.usage("run \(summary.id) never started, so there is nothing to undo", help: record.reason)

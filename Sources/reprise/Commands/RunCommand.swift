@@ -44,8 +44,8 @@ struct RunCommand: Command {
   @Flag(help: .private) var scheduled: Bool = false
   @OptionGroup var chosen: ChosenRunbook
   @OptionGroup var driving: DrivingOptions
-  @OptionGroup var answers: AnswerOptions
-  @OptionGroup var consent: ConsentOptions
+  @OptionGroup(title: HelpSection.questions) var answers: AnswerOptions
+  @OptionGroup(title: HelpSection.common) var consent: ConsentOptions
   @OptionGroup var common: CommonOptions
 
   mutating func validate() throws {
@@ -103,6 +103,7 @@ struct RunCommand: Command {
         return .stopped
       }
     }
+    if let last = earlier.last, !last.isOver { manner.output.write("Starting a new run, separate from \(last.id).\n") }
     let shared = common.location.hostsOfState(among: binding.hosts)
     if !shared.isEmpty {
       Output.error.write(

@@ -44,7 +44,7 @@ import RunbookSystem
         line.append(ShownState.failed.glyph)
         line.append(" " + Words.host(place.target), .strong)
         line.append(": " + error.reason)
-        let lines = [line] + (error.remedy.map { [Line("    do      " + $0)] } ?? [])
+        let lines = [line] + (error.remedy.map { [Detail.toDo.line($0)] } ?? [])
         Output.error.write(lines.rendered(common.errorStyle))
       }
     }

@@ -148,7 +148,7 @@ struct TestedRunbook {
     }
     if !advice.isEmpty {
       let isOfInterruptions = !isOnHosts && advice.values.allSatisfy { !$0.steps.isEmpty }
-      lines.append(Line(isOfInterruptions ? "  Not safe to interrupt:" : "  Warnings:"))
+      lines.append(Line(isOfInterruptions ? "  Needs an operator after a crash:" : "  Warnings:"))
     }
     for (finding, steps) in advice.values.sorted(by: { $0.finding.text < $1.finding.text }) {
       var shown = finding
