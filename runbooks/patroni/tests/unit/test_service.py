@@ -90,6 +90,34 @@ class Safeguards(Case):
         replica._probes = lambda *_: self.assertEqual(usable, []) or []
         replica.intact(worked)
 
+    def test_a_replica_without_its_copy_of_a_slot_is_a_warning(self):
+        self.slots.return_value = {"feed": {"moves": True}}
+        worked = "h1\t" + self.service()._working()
+        replica = self.on("pg2", Service, "\n\n")
+        self.assertEqual(replica.absent(worked), "")
+        self.slots.return_value = {}
+        self.assertIn("no copy of the logical slot feed", replica.absent(worked))
+
+    def test_a_member_that_may_stop_is_probed_only_while_it_runs(self):
+        worked = "h1\t" + self.service()._working()
+        for may_stop, state, is_probed in [
+            ("pg2", "stopped", False),
+            ("pg2", "running", True),
+            ("pg3", "stopped", True),
+        ]:
+            replica = self.on("pg2", Service, f"\n{may_stop}\n")
+            replica.member.settings = {"name": "pg2"}
+            replica.member.get = mock.Mock(return_value={"state": state})
+            replica._probes = mock.Mock(return_value=[])
+            replica.intact(worked)
+            self.assertEqual(replica._probes.called, is_probed)
+
+    def test_the_last_probe_outlasts_a_moment_of_failure(self):
+        worked = "h1\t" + self.service()._working()
+        self.dcs.side_effect = [(None, "no leader"), (True, "")]
+        self.service().intact(worked, "15")
+        self.assertEqual(self.dcs.call_count, 3)
+
     def test_a_pause(self):
         pause = partial(self.listing.update, pause=True)
         self.assert_fails_unless_waived(pause, "paused", "failover")

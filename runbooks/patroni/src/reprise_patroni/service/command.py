@@ -18,12 +18,13 @@ from reprise_patroni.refusal import Refusal
 from reprise_patroni.rollout.base import Rollout
 from reprise_patroni.rollout.topology import Leaderless, Topology
 from reprise_patroni.service import consumers, losses, probes, safeguards
-from reprise_patroni.service.consumers import CONSUMER, MOVABLE, SLOT
+from reprise_patroni.service.consumers import CONSUMER, MOVABLE, SLOT, USABLE
 from reprise_patroni.service.notes import MEMBER, SEPARATOR, labels, plain, removed
 from reprise_patroni.service.probes import POOLED, Probe, demand, noted, through
 from reprise_patroni.system import UNREADABLE, insist, wait_for
 
 UNARCHIVED = "not: archiving"
+RETAINS = "a lost slot retains WAL here: SELECT pg_drop_replication_slot('{}')"
 SETTLING_SECONDS = 20
 
 
@@ -38,16 +39,13 @@ class Service(Rollout):
     def working(self) -> str:
         """Nothing if the member is down."""
         poolers(self.listed, self.address)
-        if self.member.get("/patroni").get("state") != "running":
-            return ""
-        return insist(self._working, SETTLING_SECONDS)
+        return insist(self._working, SETTLING_SECONDS) if self._is_running() else ""
 
     def _working(self) -> str:
-        cluster, found = self._read(), [MEMBER + plain(self._name())]
-        found += noted([*self._probes(cluster), self._room()])
+        cluster = self._read()
+        found = [MEMBER + plain(self._name()), *noted([*self._probes(cluster), self._room()])]
         if cluster.member(self._name()).leads:
-            found += noted(self._safeguards(cluster))
-            found += self._readers(cluster)
+            found += noted(self._safeguards(cluster)) + self._readers(cluster)
         return self._note(found)
 
     def _note(self, found: list[str]) -> str:
@@ -79,7 +77,7 @@ class Service(Rollout):
         losses.refuse(found, self.named, "skip this rollback")
 
     def _losses(self, cluster: Topology, worked: str) -> Iterator[losses.Loss]:
-        if due := sorted(self._copies_due(cluster, labels(worked))):
+        if due := self._copies_due(cluster, labels(worked)):
             yield from losses.of_copies(consumers.slots(self.member, cluster.config), due)
         if self._speaks_for_leader(cluster, worked) and not cluster.is_standby:
             # A probe of a broken archive takes long.
@@ -88,21 +86,18 @@ class Service(Rollout):
 
     def absent(self, worked: str) -> str:
         """Warnings about readers, which may come and go as they like, and about slots that were given up."""
-        found = []
+        found: list[str] = []
         with contextlib.suppress(Refusal, *UNREADABLE):
             cluster = self._read()
             present = {*removed(worked), *(name for one in cluster.members for name in one.senders)}
             if self._speaks_for_leader(cluster, worked):
                 gone = {*consumers.named(CONSUMER, self._wanted(worked))} - {*map(plain, present)}
-                found += [
-                    f"{name} read the WAL before this run, but not now" for name in sorted(gone)
-                ]
-            elif self.named:
-                found += [
-                    f"a lost slot retains WAL here: SELECT pg_drop_replication_slot('{name}')"
-                    for name, slot in consumers.slots(self.member, cluster.config).items()
-                    if name in self.named and not slot["moves"]
-                ]
+                found += map("{} read the WAL before this run, but not now".format, sorted(gone))
+            else:
+                slots = consumers.slots(self.member, cluster.config)
+                lost = [name for name in slots if name in self.named and not slots[name]["moves"]]
+                lacking = losses.of_copies(slots, self._copies_due(cluster, self._wanted(worked)))
+                found += [*map(RETAINS.format, lost), *(text for _, text in lacking)]
         return "\n".join(f"Warning: {text}" for text in found)
 
     def working_elsewhere(self, worked: str) -> str:
@@ -113,8 +108,7 @@ class Service(Rollout):
             # A restore may begin without a leader. But an election must not excuse a later outage.
             archives = self.member.execute("SHOW archive_mode") != "off"
             return "commits" + "; archiving" * archives
-        if found:
-            found += noted(self._safeguards(cluster))
+        found += noted(self._safeguards(cluster)) if found else []
         if "commits" in found:
             found += self._readers(cluster)
         return self._note(found)
@@ -122,21 +116,28 @@ class Service(Rollout):
     def kept(self, worked: str, seconds: str = "0") -> None:
         insist(lambda: self._kept(worked), float(seconds), tries=1)
 
-    def intact(self, worked: str) -> None:
+    def intact(self, worked: str, seconds: str = "0") -> None:
+        if self.member.settings.get("name") not in self.named or self._is_running():
+            insist(lambda: self._intact(worked), float(seconds), tries=1)
+
+    def _is_running(self) -> bool:
+        return self.member.get("/patroni").get("state") == "running"
+
+    def _intact(self, worked: str) -> None:
         """The disk comes first, to explain other losses; and last, since the WAL switch may fill it."""
         wanted = self._wanted(worked)
         demand([self._room()], wanted)
         if consumers.named(MOVABLE, wanted) and (due := self._copies_due(self._read(), wanted)):
             # Patroni restarts a replica until it has a usable copy.
-            wait_for(lambda: due <= {*self.member.column(consumers.USABLE)}, 2 * SETTLING_SECONDS)
+            wait_for(lambda: {*due} <= {*self.member.column(USABLE)}, 2 * SETTLING_SECONDS)
         self._kept(worked)
         failover, dcs = self._safeguards(cluster := self._read())
         # The leader may have been done before this replica streamed.
         demand([failover, *[dcs] * self._speaks_for_leader(cluster, worked), self._room()], wanted)
 
-    def _copies_due(self, cluster: Topology, wanted: set[str]) -> set[str]:
-        me, owed = cluster.member(self._name()), {*consumers.named(MOVABLE, wanted)}
-        return set() if me.leads or cluster.never_leads(me) else owed
+    def _copies_due(self, cluster: Topology, wanted: set[str]) -> list[str]:
+        me = cluster.member(self._name())
+        return [] if me.leads or cluster.never_leads(me) else consumers.named(MOVABLE, wanted)
 
     def _room(self) -> Probe:
         return f"storage on {plain(self._name())}", partial(safeguards.room, self.member)
