@@ -40,7 +40,7 @@ class Guest:
         return subprocess.run(command, input=script, capture_output=True, text=True, timeout=300)
 
     def is_up(self):
-        return self.attempt("systemctl is-system-running --wait").stdout.strip()
+        return self.attempt("systemctl is-system-running").stdout.strip() in ("running", "degraded")
 
     def sh(self, script):
         done = self.attempt(script)

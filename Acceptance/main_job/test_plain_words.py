@@ -28,7 +28,21 @@ def test_a_failed_check_has_the_labels_of_the_page_and_fits_the_screen(desk):
 def test_a_file_action_does_not_show_its_own_exit_status(desk):
     text = screen(desk, 'step s { write "~/a/b" { content "a" } }', status=1)
     assert "✗ s: the action failed\n" in text and "/a does not exist" in text
-    assert desk.history("attempt", "exitStatus") == [(66,)]
+    assert "exit status" not in text and desk.history("attempt", "exitStatus") == [(66,)]
+
+
+def test_a_file_action_shows_the_exit_status_of_the_runbooks_code(desk):
+    steps = 'step s { write "~/a" { content `echo working >&2; exit 7` } }'
+    assert "✗ s: the action failed with exit status 7" in screen(desk, steps, status=1)
+
+
+def test_a_file_that_an_earlier_attempt_wrote_is_still_called_changed(desk):
+    source = desk.runbooks / "source"
+    source.write_text("good")
+    write = 'write "~/conf" { content `cat source` validate `grep -q good "$1"` }'
+    screen(desk, f"phase p {{ step s {{ {write} check `false` }} apply `true` }}", status=1)
+    source.write_text("bad")
+    assert "Files changed" in desk.reprise("resume", status=1)
 
 
 @pytest.mark.parametrize(
@@ -51,6 +65,7 @@ def test_a_refused_file_is_not_called_changed(desk, steps, is_changed):
 def test_a_rollback_that_undoes_nothing_says_so(desk):
     screen(desk, 'step drop { run `true` no rollback "the table is gone" }', status=0)
     assert "has undone nothing" in desk.reprise("rollback", "work")
+    assert "To undo it" not in desk.reprise("rollback", status=64)
 
 
 def test_plan_quotes_names(desk):

@@ -42,12 +42,15 @@ def test_a_secret_beside_the_line_is_masked_and_so_is_what_is_removed(desk):
     ]
 
 
-def test_a_secret_far_from_the_change_hides_what_is_removed(desk):
+@pytest.mark.parametrize(
+    ("secret", "count"), [(SECRET, 1), (SECRET, 2000), ("-----BEGIN PRIVATE KEY-----", 1)]
+)
+def test_a_secret_far_from_the_change_hides_what_is_removed(desk, secret, count):
     file = desk.directory / "conf"
-    file.write_text(f"pass {SECRET}\n" + "# comment\n" * 100 + "former_pass outdated\n")
+    file.write_text("former_pass outdated\n" * count + "# comment\n" * 100 + f"{secret}\n")
     edit = 'no line matching "^former_pass "'
     difference = plan(desk, f'{LOGIN}step s {{ write "{file}" {{ {edit} }} }}')["difference"]
-    assert difference.splitlines()[1:] == [" # comment"] * 3 + ["-***"]
+    assert difference.splitlines()[1:] == ["-***"] * count + [" # comment"] * 3
 
 
 def test_an_encoded_secret_that_is_longer_than_the_context_is_masked(desk):

@@ -153,7 +153,8 @@ class RollbackBlocks(unittest.TestCase):
         for form in (f'require `{code}` else "start a new run"', f'run `{code}` no rollback "x"'):
             said = self.start(body=f"step s {{ {form} }}").reprise("run", "work", status=1)
             self.assertRegex(
-                said, r"(Check|Ran) +GET /x\b.*\n( +runbooks/.*\n)? +Answer +503\n +(Found|Output) +refused"
+                said,
+                r"(Check|Ran) +GET /x\b.*\n( +runbooks/.*\n)? +Answer +503\n +(Found|Output) +refused",
             )
             self.assertEqual("reprise resume" in said, form.startswith("run"))
             again = self.place.reprise("run", "work", status=1)

@@ -6,6 +6,8 @@ struct FileDifference {
   /// The context to request when there are secrets to mask. An encoded secret may span several lines, so what could be a
   /// part of one is masked at both ends of a hunk. That seldom reaches the lines that are shown.
   private static let wideContext: Int = 16
+  /// The present file shares the answer with the diff. If less than this arrives, it is taken to hold a secret.
+  private static let searchedBytes: Int = 60 << 10
 
   let redactor: Redactor
   /// The new text may contain a secret. The old lines are then hidden: they may contain the secret's previous
@@ -30,7 +32,9 @@ struct FileDifference {
     let mark: Int? = lines.firstIndex(of: [UInt8(ascii: "=")])
     let present: [UInt8] = mark.map { Array(answer.text[lines[$0].endIndex...]) } ?? []
     let isWhole: Bool = mark != nil || !answer.isTruncated
-    var shown = shown(Array(lines[..<(mark ?? lines.endIndex)]), isWhole: isWhole, present: present)
+    let isUnsearched: Bool = !redactor.isEmpty && answer.isTruncated && present.count < Self.searchedBytes
+    var shown = shown(
+      Array(lines[..<(mark ?? lines.endIndex)]), isWhole: isWhole, hidesOld: isUnsearched || holdsSecret(present))
     if !isWhole { shown.append("\\ The rest of the diff exceeds the size limit.") }
     return FileChange(
       oldMode: old.mode, oldOwner: old.owner, mode: new.mode, owner: new.owner, lines: shown)
@@ -47,9 +51,16 @@ struct FileDifference {
     )
   }
 
-  /// - Parameter present: the start of the file as it is now, if there are secrets to mask.
-  private func shown(_ lines: [ArraySlice<UInt8>], isWhole: Bool, present: [UInt8]) -> [String] {
-    if (lines + [present[...]]).contains(where: { String(decoding: $0, as: UTF8.self).contains("PRIVATE KEY-----") }) {
+  private func holdsSecret(_ text: [UInt8]) -> Bool {
+    Self.hasPrivateKey(text[...]) || redactor.redact(text, isFinal: true) != text
+  }
+
+  private static func hasPrivateKey(_ text: ArraySlice<UInt8>) -> Bool {
+    String(decoding: text, as: UTF8.self).contains("PRIVATE KEY-----")
+  }
+
+  private func shown(_ lines: [ArraySlice<UInt8>], isWhole: Bool, hidesOld: Bool) -> [String] {
+    if lines.contains(where: Self.hasPrivateKey) {
       return ["\\ Contains a private key: diff not shown."]
     }
     if Self.areCertificates(lines) { return ["\\ Certificates differ: diff not shown."] }
@@ -57,8 +68,7 @@ struct FileDifference {
     let isNew = { (line: ArraySlice<UInt8>) in [UInt8(ascii: "+"), 32].contains(line.first) }
     var (old, _) = masked(lines, sign: "-", isWhole)
     var (new, hasMatch) = masked(lines, sign: "+", isWhole)
-    let isMasked: Bool =
-      hasMatch || hasSecret || !unreadable.isEmpty || redactor.redact(present, isFinal: true) != present
+    let isMasked: Bool = hasMatch || hasSecret || hidesOld || !unreadable.isEmpty
     let shown = lines.map { line in
       let sign = String(decoding: line.prefix(1), as: UTF8.self)
       if isOld(line) {

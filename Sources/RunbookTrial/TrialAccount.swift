@@ -53,7 +53,8 @@ struct TrialAccount {
     guard options.isThrowaway else {
       return { step in
         step != nil && step?.group == nil
-          ? "fix the step; it has no `on`, so it ran on this machine" : "fix the step, or give the test hosts what it needs"
+          ? "fix the step; it has no `on`, so it ran on this machine"
+          : "fix the step, or give the test hosts what it needs"
       }
     }
     let text: String =

@@ -202,10 +202,14 @@ import Testing
       closing(story).lines(stopped: .inDoubt).golden == """
         Run 7f3c stopped during rollback after 2.0s: one task is in doubt.
         ! install on web-1: unknown whether it completed
-            Cause    started 22:13:20, web-1 rebooted while it ran, no output
+            Cause    web-1 rebooted while it ran
+            Started  22:13:20
+            Output   none
             Check    the step has no check to verify it
-            Decide   reprise resume 7f3c --rerun install             undo it, whether or not it completed
-                     reprise resume 7f3c --accept install            accept it as done, and undo it
+            Decide   reprise resume 7f3c --rerun install
+                       undo it, whether or not it completed
+                     reprise resume 7f3c --accept install
+                       accept it as done, and undo it
         """)
   }
 
@@ -223,7 +227,7 @@ import Testing
     let doubt = TaskID("install", host: "web-1")
     story.tell(.doubtRaised(doubt, .rebooted))
     let asked = closing(story).lines(stopped: .inDoubt).golden
-    #expect(asked.contains("--rerun install@web-1 --limit web-1,web-2 "), "\(asked)")
+    #expect(asked.contains("--rerun install@web-1 --limit web-1,web-2\n"), "\(asked)")
     story.tell(.doubtSettled(doubt, .accept, by: .person("root")))
     story.tell(.taskEnded(doubt, .accepted(by: "root")))
     let others = closing(story).lines(stopped: .detached).golden
@@ -250,20 +254,18 @@ import Testing
         """)
   }
 
-  @Test func alignsWhatDecisionsDoBehindLongCommands() {
+  @Test func putsWhatDecisionsDoBelowLongCommands() {
     var story = Story([TestPlan.step("a-step-with-a-long-name")], hosts: hosts)
     story.start("a-step-with-a-long-name", on: hosts)
     story.tell(.doubtRaised(TaskID("a-step-with-a-long-name", host: "web-1"), .rebooted))
-    let lines = closing(story).lines(stopped: .inDoubt).golden.split(separator: "\n").suffix(2)
-    let columns = lines.map { line in
-      line.firstRange(of: "start it").map {
-        line.distance(from: line.startIndex, to: $0.lowerBound)
-      }
-        ?? line.firstRange(of: "accept it").map {
-          line.distance(from: line.startIndex, to: $0.lowerBound)
-        }
-    }
-    #expect(columns.count == 2 && columns[0] != nil && columns[0] == columns[1], "\(lines)")
+    let lines = closing(story).lines(stopped: .inDoubt).golden.split(separator: "\n").suffix(4)
+    #expect(
+      lines.joined(separator: "\n") == """
+            Decide   reprise resume 7f3c --rerun a-step-with-a-long-name@web-1
+                       start it again
+                     reprise resume 7f3c --accept a-step-with-a-long-name@web-1
+                       accept it as done
+        """)
   }
 
   @Test func foldsHostsThatCanNotBeReachedForTheSameReason() {

@@ -42,7 +42,7 @@ import Testing
         ### Ce qui a échoué
 
         - **❌ Test 1 (db1, db3)**\u{202f}: la vérification 1 n'est pas remplie
-          - demandé\u{202f}: `leaders`
+          - contrôle\u{202f}: `leaders`
           - constaté\u{202f}: 0 Leader, 2 Replicas
           - à faire\u{202f}: lire le journal sur db1
           - à faire\u{202f}: lire le journal sur db3

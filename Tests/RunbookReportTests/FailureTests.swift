@@ -43,8 +43,8 @@ import Testing
     #expect(
       try closing(xfs()).lines(ended: .failed).golden == """
         ✗ precheck/xfs on db-slave-01: the check failed
-            Check    findmnt -no FSTYPE /data says "xfs"             parts/precheck.runbook:3
-            Found    ext4                                            (exit status 0, 0.1s, tried 3 times in 10s)
+            Check    findmnt -no FSTYPE /data says "xfs"       parts/precheck.runbook:3
+            Found    ext4                   (exit status 0, 0.1s, tried 3 times in 10s)
             To do    mount the XFS volume on db-slave-01
         ✓ the other 2 hosts; nothing was changed on any host
         Run 7f3c stopped after 10s. After fixing it:  reprise resume 7f3c
@@ -137,8 +137,10 @@ import Testing
       closing(story, evidence).lines(stopped: .inDoubt).golden == """
         Run 7f3c stopped after 83s: one task is in doubt.
         ! install on db-master-01: unknown whether it completed
-            Cause    started 22:13:20, db-master-01 rebooted while it ran, 412 lines of output kept (reprise logs 7f3c install)
-            Check    its check (1 Leader, 2 Replicas): fails
+            Cause    db-master-01 rebooted while it ran
+            Started  22:13:20
+            Output   412 lines:  reprise logs 7f3c install
+            Check    1 Leader, 2 Replicas (fails)
             Decide   reprise resume 7f3c --rerun install             start it again
                      reprise resume 7f3c --accept install            accept it as done
         """)

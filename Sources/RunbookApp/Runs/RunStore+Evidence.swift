@@ -14,9 +14,7 @@ extension RunStore {
     for task in failed.prefix(32) {
       guard case .failed(.action)? = task.outcome else { continue }
       evidence.tails[task.id] = await lastLines(of: task, .forward, state)
-      if let output = await fileOutput(of: task, state) {
-        evidence.files[task.id] = FileProgress(output: output, lastLine: evidence.tails[task.id]?.last)
-      }
+      evidence.files[task.id] = await fileProgress(of: task, state)
     }
     for task in troubled where task.isUndoneBadly {
       guard case .ended(.failed(.action)) = task.undo else { continue }
@@ -32,16 +30,26 @@ extension RunStore {
     return evidence
   }
 
-  /// The start of what a file action with an `apply` has printed; nil for any other task.
-  @MainActor private func fileOutput(of task: TaskState, _ state: RunState) async -> String? {
-    guard state.index.step(task.id.step)?.apply != nil || !state.index.applies(after: task.id).isEmpty,
-      let key = state.lastForwardAttempt(of: task)?.id,
+  /// For a file action that an `apply` follows. Its file is unchanged only if every attempt was refused.
+  @MainActor private func fileProgress(of task: TaskState, _ state: RunState) async -> FileProgress? {
+    guard state.index.step(task.id.step)?.apply != nil || !state.index.applies(after: task.id).isEmpty else { return nil }
+    let keys: [AttemptKey] = task.attempts.filter { state.attempts[$0]?.attempt.purpose == .forward }
+    guard let last = keys.last, let progress = await fileProgress(of: last, state) else { return nil }
+    guard progress == .unchanged else { return progress }
+    guard keys.count <= 32 else { return nil }
+    for key in keys.dropLast() where await fileProgress(of: key, state) != .unchanged { return nil }
+    return .unchanged
+  }
+
+  @MainActor private func fileProgress(of key: AttemptKey, _ state: RunState) async -> FileProgress? {
+    guard
       let pieces = try? await output(
         of: state.runID, key: key, .output, from: OutputPosition(), limit: 4096)
     else { return nil }
     var bytes: [UInt8] = []
     for case .bytes(let more, _) in pieces { bytes += more }
-    return String(decoding: bytes, as: UTF8.self)
+    return FileProgress(
+      output: String(decoding: bytes, as: UTF8.self), lastLine: (try? await lastLines(of: key, state))?.last)
   }
 
   /// The last lines of the task's latest attempt with this purpose; nil if it printed nothing.

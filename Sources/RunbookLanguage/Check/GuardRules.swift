@@ -23,7 +23,10 @@ struct GuardRules: FilePass {
     report(
       .guardPipeline,
       "a pipeline hides failures of its earlier commands, so an error could count as an answer",
-      range, help: "to search a command's output, write `COMMAND` says \"TEXT\"; otherwise \(Self.example)")
+      range,
+      help:
+        "to search a command's output, write `COMMAND` says \"TEXT\"; otherwise write \(Self.example)"
+    )
   }
 
   func mark(_ offset: Int, in code: CodeSyntax) -> SourceRange {

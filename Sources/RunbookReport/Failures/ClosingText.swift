@@ -256,7 +256,7 @@ package struct ClosingText {
     line.append(ShownState.failed.glyph)
     line.append(" " + host, .strong)
     line.append(": " + holder)
-    let remedy: Line = Detail.toDo.line("wait for its holder to end, or resume or cancel that run where it was started")
+    let remedy: Line = Detail.toDo.line("let the holder finish, or cancel it where it was started")
     return [line, remedy] + owed + alternatives + last("stopped", ". Once it is released:  ") + LockText(state).lines
   }
 

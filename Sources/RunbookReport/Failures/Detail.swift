@@ -22,7 +22,7 @@ package enum Detail: String {
   /// The column at which the text begins.
   static let textColumn: Int = 13
   /// The column at which a remark begins, if it fits there.
-  private static let remarkColumn: Int = 60
+  private static let remarkColumn: Int = 61
 
   package func line(_ text: String) -> Line {
     var line = Line("    ")
@@ -37,17 +37,20 @@ package enum Detail: String {
     texts.enumerated().map { ($0 == 0 ? self : .continued).line($1) }
   }
 
-  /// The remark, such as a place in the runbook, follows the text. It goes below if a usual screen would break it.
-  func lines(_ text: String, remark: String) -> [Line] {
-    var line: Line = self.line(text)
-    let latest: Int = Line.usualWidth - 1 - Printable.width(remark)
-    guard line.width + 3 <= latest else {
-      var below: Line = Self.continued.line("")
-      below.append(remark, .quiet)
-      return [line, below]
+  /// A remark, such as a place in the runbook, follows its text.
+  func lines(_ text: String, remark: String) -> [Line] { lines([(text, remark)]) }
+
+  /// The remarks form a column. If a usual screen would break one, each goes below its text instead.
+  func lines(_ rows: [(text: String, remark: String)]) -> [Line] {
+    let texts: [Line] = lines(rows.map(\.text))
+    let earliest: Int = (texts.map(\.width).max() ?? 0) + 3
+    let latest: Int = Line.usualWidth - 1 - (rows.map { Printable.width($0.remark) }.max() ?? 0)
+    let fits: Bool = earliest <= latest
+    return zip(texts, rows).flatMap { text, row -> [Line] in
+      var line: Line = fits ? text : Line()
+      line.pad(to: fits ? max(earliest, min(Self.remarkColumn, latest)) : Self.textColumn + 2)
+      line.append(row.remark, .quiet)
+      return fits ? [line] : [text, line]
     }
-    line.pad(to: min(Self.remarkColumn, latest), gap: 3)
-    line.append(remark, .quiet)
-    return [line]
   }
 }

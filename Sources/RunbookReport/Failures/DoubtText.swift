@@ -71,9 +71,7 @@ package struct DoubtText {
   }
 
   private func decisions(_ open: OpenDoubt) -> [Line] {
-    open.choices.enumerated().flatMap { position, choice in
-      (position == 0 ? Detail.decide : .continued).lines(commands.text(of: choice, state), remark: meaning(of: choice, open))
-    }
+    Detail.decide.lines(open.choices.map { (commands.text(of: $0, state), meaning(of: $0, open)) })
   }
 
   /// The effect of a choice on the tasks in doubt.

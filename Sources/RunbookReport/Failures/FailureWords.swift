@@ -47,7 +47,7 @@ package enum FailureWords {
         ? "it started on another machine, or the state directory of this one was replaced"
         : "the state directory of \(place) is not the one it started with"
     case .cancelled: return "it was cancelled, but exited with 0: it may have finished or given up"
-    case .wrapperDied: return "the process that watched it was killed, so its result was not recorded"
+    case .wrapperDied: return "the process that watched it was killed, so it has no result"
     case .claimTorn: return "the record of it on \(place) is incomplete"
     case .overdue: return "it is long overdue, and \(place) has not reported a result"
     case .outputLost:
@@ -98,6 +98,12 @@ package enum FailureWords {
 }
 
 extension Failure {
+  /// The words for a file action that has ended with a status of Reprise's own. Its output says what that means.
+  func refusal(of step: Step?) -> Phrase? {
+    guard case .action(64...78, false) = self, step?.changesFiles == true else { return nil }
+    return Phrase(english: "the action failed", french: "l'action a échoué")
+  }
+
   /// The answer of the failed probe; nil if the failure was not a probe's, or `answers` lacks it.
   package func answer(among answers: [ProbeAnswer]) -> ProbeAnswer? {
     if case .output = self { return answers.last { $0.stage == .output && $0.status != 0 } }

@@ -46,7 +46,8 @@ struct LeftBehindText {
         head(
           .inDoubt, id.step + state.place([id]),
           " could not be ended: " + Words.survivors(processes)),
-        Detail.toDo.line("end them on \(Words.host(state.site(of: id))) before anything else runs there"),
+        Detail.toDo.line(
+          "end them on \(Words.host(state.site(of: id))) before anything else runs there"),
       ]
     }
   }

@@ -228,7 +228,8 @@ package struct PlainLog: Sendable {
     if group.isAway {
       line.append(": " + (tasks.count == 1 ? "it" : "they") + " can't be reached")
     } else if case .failed(let failure)? = tasks.first?.outcome {
-      line.append(": " + FailureWords.of(failure, tasks.first?.lastAnswers ?? []))
+      let refusal: Phrase? = failure.refusal(of: tasks.first.flatMap { state.index.step($0.id.step) })
+      line.append(": " + (refusal?.english ?? FailureWords.of(failure, tasks.first?.lastAnswers ?? [])))
     } else if group.shown == .satisfied {
       line.append(tasks.allSatisfy(state.isUnchanged) ? ", unchanged" : ", already satisfied", .quiet)
     } else if group.shown == .abandoned {

@@ -21,7 +21,9 @@ extension RunEvidence {
   func hasRefusedFiles(of apply: TaskID, in state: RunState) -> Bool {
     guard files.values.contains(.unchanged) else { return false }
     return state.tasks.values
-      .filter { $0.isTouched && ($0.id == apply || state.index.applies(after: $0.id).contains(apply)) }
+      .filter {
+        $0.isTouched && ($0.id == apply || state.index.applies(after: $0.id).contains(apply))
+      }
       .allSatisfy { files[$0.id] == .unchanged }
   }
 }

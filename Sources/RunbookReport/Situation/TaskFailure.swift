@@ -76,9 +76,8 @@ package struct TaskFailure: Sendable {
       explanation = Phrase(english: "see the result", french: "voir le résultat")
     } else if isTimedOut {
       explanation = isRollback ? nil : step.action?.kind.timeoutExplanation
-    } else if case .action(1...128, _) = cause, step.changesFiles, !isRollback, !isWritten, !tail.isEmpty {
-      // The exit status is Reprise's own, and the output says what it means.
-      explanation = Phrase(english: "the action failed", french: "l'action a échoué")
+    } else if !isRollback, !isWritten, !tail.isEmpty {
+      explanation = cause.refusal(of: step)
     } else {
       explanation = nil
     }

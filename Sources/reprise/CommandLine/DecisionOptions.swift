@@ -3,12 +3,15 @@ import ArgumentParser
 /// What an operator decides about the tasks of a stopped run.
 struct DecisionOptions: ParsableArguments {
   @Option(
-    help: ArgumentHelp("A task to run again: in doubt or, once confirmed, finished; may be repeated.", valueName: "step[@host]")
+    help: ArgumentHelp(
+      "A task to run again: in doubt or, once confirmed, finished; may be repeated.",
+      valueName: "step[@host]")
   )
   var rerun: [String] = []
   @Option(
     help: ArgumentHelp(
-      "A task to take as done: in doubt, edited, or failed and finished by hand; may be repeated.", valueName: "step[@host]")
+      "A task to take as done: in doubt, edited, or failed and finished by hand; may be repeated.",
+      valueName: "step[@host]")
   )
   var accept: [String] = []
   @Option(

@@ -51,7 +51,9 @@ extension ResumeCommand {
     if let refusal = review.refusal {
       throw .cannotRewind(refusal, state, manner.commands, given: otherOptions)
     }
-    if edits.rewind, review.isEmpty, let choices = await choicesAboutSecrets(of: state, manner.commands) {
+    if edits.rewind, review.isEmpty,
+      let choices = await choicesAboutSecrets(of: state, manner.commands)
+    {
       manner.output.write(choices.rendered(manner.style))
       return .stopped
     }

@@ -28,7 +28,8 @@ extension ResumeCommand {
       ("--yes", consent.confirmsAll),
     ]
     let options: [(String, [String])] = [
-      ("--rewind-to", edits.rewindTo.map { [$0] } ?? []), ("--rerun", decided.rerun), ("--accept", decided.accept),
+      ("--rewind-to", edits.rewindTo.map { [$0] } ?? []), ("--rerun", decided.rerun),
+      ("--accept", decided.accept),
       ("--approve", decided.approve), ("--seen", seen.map { [$0] } ?? []),
     ]
     return flags.filter(\.1).map(\.0)

@@ -57,8 +57,8 @@ struct RollbackCommand: Command {
       // A rollback never defaults to the last run: the operator must name it.
       throw CommandError.usage(
         "specify the run to roll back",
-        help: summary.isOneOff
-          ? "the last run was a one-off command, which has no rollback; `\(manner.commands.runs())` lists the others"
+        help: summary.isOneOff || summary.state == .ended(.rolledBack)
+          ? "the last run, \(summary.id), has nothing to undo; `\(manner.commands.runs())` lists the others"
           : "the last run, of \(summary.identity), is \(summary.id) (\(summary.word)). To undo it: "
             + "`\(manner.commands.rollback(summary.id))`")
     }
