@@ -57,6 +57,13 @@ def entries(guest):
     return rows, set(sums.splitlines())
 
 
+def kill_when(desk, engine, condition):
+    eventually(lambda: engine.poll() is not None or condition(), PATIENCE)
+    engine.kill()
+    engine.wait()
+    assert desk.state() == "interrupted", desk.reprise("show", status=None)
+
+
 def test_a_kill_and_a_resume_under_sudo(desk, guest):
     desk.write_steps("""
       step first on db { run `note first` rollback `true` }
@@ -70,10 +77,7 @@ def test_a_kill_and_a_resume_under_sudo(desk, guest):
     for transport in ("libssh2", "openssh"):
         guest.root("rm -f /home/*/notes /home/app/long.open")
         engine = desk.start(f"--transport={transport}")
-        eventually(lambda: guest.root("cat /home/app/notes || :"), PATIENCE)
-        engine.kill()
-        engine.wait()
-        assert desk.state() == "interrupted"
+        kill_when(desk, engine, lambda: guest.root("cat /home/app/notes || :"))
 
         engine = desk.spawn(REPRISE, "resume")
         guest.root("touch /home/app/long.open")
@@ -122,11 +126,7 @@ def test_a_reboot_across_a_kill(desk, guest):
     """)
     boots = "journalctl -q --list-boots | wc -l"
     before = int(guest.root(boots))
-    engine = desk.start()
-    eventually(lambda: engine.poll() is not None or guest.attempt("true").returncode, PATIENCE)
-    engine.kill()
-    engine.wait()
-    assert desk.state() == "interrupted"
+    kill_when(desk, desk.start(), lambda: guest.attempt("true").returncode)
 
     assert desk.spawn(REPRISE, "resume").wait(PATIENCE) == 0
     assert guest.notes() == ["first", "last"]
