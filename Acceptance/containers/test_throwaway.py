@@ -134,6 +134,8 @@ def test_nothing_real_is_reachable(bench, engine):
     bench.write("runbooks/stages/live.token", "real-file")
     bench.write("runbooks/page", "public")
     bench.variables.update(TOKEN="real-variable", http_proxy="http://real-proxy")
+    # `podman info` runs rpm if that is installed, and Debian's then creates a database in the home.
+    bench.variables["RPM_CONFIGDIR"] = "/nonexistent"
     # The mock serves every address of the operator's machine, and logs each request.
     engine.machine.run("ip", "address", "replace", "10.200.0.1/32", "dev", "lo")
     engine.machine.spawn(shutil.which("busybox"), "httpd", "-fvp", "8099", "-h", bench.home)
