@@ -29,7 +29,7 @@ import Testing
       #expect(text.contains("    Rewrite  " + written), "\(text)")
       #expect(text.contains("if 3 means no"), "\(text)")
     } else {
-      #expect(!text.contains("    write"), "\(text)")
+      #expect(!text.contains("    Rewrite"), "\(text)")
     }
   }
 

@@ -158,7 +158,7 @@ struct PlaceTests {
       """)
     #expect(result.status == 0, "\(result.text)")
     #expect(result.text.contains(/patroni\/repair +Repair/), "\(result.text)")
-    #expect(result.text.matches(of: /Output +(\w+)/).map(\.1) == ["inner", "outer"])
+    #expect(result.text.matches(of: /said +(\w+)/).map(\.1) == ["inner", "outer"])
   }
 
   /// Whatever a step asks and does on this machine begins where the runbook lies.

@@ -28,7 +28,7 @@ struct StatedResultTests {
   func hidesNoOtherFailure(_ step: String) async throws {
     try await Workplace().expect(
       Self.finding + step,
-      "ends 1 run work; grep ^Writes said; grep asked said; grep 'reprise resume' said")
+      "ends 1 run work; grep ^Writes said; grep '^ *Check ' said; grep 'reprise resume' said")
   }
 
   @Test func aVerdictIsNotOfferedForResume() async throws {
@@ -74,7 +74,7 @@ struct StatedResultTests {
 
   @Test func withoutOneTheCheckIsShown() async throws {
     try await Workplace().expect(
-      "step judge { check `false` else result }", "ends 1 run work; grep 'asked *false' said")
+      "step judge { check `false` else result }", "ends 1 run work; grep 'Check *false' said")
   }
 
   @Test func isMarkedOnceOutdatedAndThenReplaced() async throws {

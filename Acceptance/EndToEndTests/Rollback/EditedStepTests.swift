@@ -30,13 +30,18 @@ struct EditedStepTests {
     )
   }
 
-  @Test(arguments: [(write, ""), (#"run `true` no rollback "a test""#, write)])
-  func aChangeThatNothingUndoesIsNamed(_ first: String, _ second: String) async throws {
+  @Test(arguments: [
+    (write, "", "has undone nothing"),
+    (#"run `true` no rollback "a test""#, write, "is partly rolled back"),
+  ])
+  func aChangeThatNothingUndoesIsNamed(_ first: String, _ second: String, _ verdict: String)
+    async throws
+  {
     try await expect(
       first, second,
       """
       if grep 'nothing was changed' said; then exit 1; fi
-      ends 0 rollback work --yes; grep 'is partly rolled back' said; grep 'change.*no longer has the action' said
+      ends 0 rollback work --yes; grep '\(verdict)' said; grep 'change.*no longer has the action' said
       ends 0 report work; grep 'change.*no longer has the action' said
       if grep 'as declared' said; then exit 1; fi
       """)
