@@ -58,7 +58,7 @@ struct RollbackCommand: Command {
       throw CommandError.usage(
         "specify the run to roll back",
         help: summary.isOneOff || summary.state == .ended(.rolledBack)
-          ? "the last run, \(summary.id), has nothing to undo; `\(manner.commands.runs())` lists the others"
+          ? "the last run, \(summary.id), can't be rolled back; `\(manner.commands.runs())` lists the others"
           : "the last run, of \(summary.identity), is \(summary.id) (\(summary.word)). To undo it: "
             + "`\(manner.commands.rollback(summary.id))`")
     }
