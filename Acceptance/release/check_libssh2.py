@@ -45,7 +45,10 @@ class RealServer(WithDiffieHellman):
         (self.place.runbooks / "file").write_bytes(content)
         target = self.place.directory / "copy"
         step = f'step s on all {{ upload "file" to "{target}" }}'
-        self.place.write("r", f'inventory "hosts.ini"\nhosts all is "h"\n{step}')
+        (self.place.runbooks / "hosts.txt").write_text(
+            f"name,address,port\nh,127.0.0.1,{host.port}\n"
+        )
+        self.place.write("r", f'inventory "hosts.txt"\nhosts all is "h"\n{step}')
         login = ["--transport=libssh2", "--known-hosts=known", f"--identity={host.key}"]
         said = self.place.reprise("run", "r", *login, warnings=True)
         self.assertTrue(target.read_bytes() == content)
