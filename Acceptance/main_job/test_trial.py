@@ -78,3 +78,9 @@ def test_it_needs_no_root(desk):
     test = desk.spawn(*user, program, "test", "work", *OPTIONS, f"--compare={files}", "--kills=1")
     assert test.wait(120) == 0
     assert not list(files.iterdir())
+
+
+def test_a_local_step_that_fails_is_not_blamed_on_the_test_hosts(trial):
+    step = "step look on db { check `true` } step s %s { run `exit 126` rollback `true` }"
+    assert "ran on this machine" in trial(step % "", "--kills=0", "--yes", status=1)
+    assert "give the test hosts" in trial(step % "on db", "--kills=0", status=1)
