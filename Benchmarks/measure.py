@@ -22,6 +22,7 @@ import fleet
 import job
 import large_run
 import loopback
+import patroni
 import rehearsal
 import round_trips
 import rows
@@ -36,7 +37,7 @@ import year
 HOSTS = 30
 PLAIN, SLOW = "/bin/sh", "/bin/bash"
 CASES = ["20", "100", "slow", "busy", "job", "sudo", "upload", "limited", "far", "trips", "fleet", "tree",
-         "hosts", "rolling", "large", "memory", "viewers", "year", "test", "throwaway", "help"]
+         "hosts", "rolling", "large", "memory", "viewers", "year", "test", "throwaway", "patroni", "help"]
 GOALS = {"20": (0.7, 1.0), "100": (0.9, 0.9), "slow": (0.2, 0.2), "busy": (0.2, 0.2)}
 START_UP = 0.2
 # Start-up files that take so many seconds: one sleeps, one computes until it has used that much.
@@ -117,6 +118,8 @@ def measure(server: loopback.Server, user: str, case: str,
         return rehearsal.measure(server.directory)
     if case == "throwaway":
         return throwaway.measure(server.directory, rounds)
+    if case == "patroni":
+        return patroni.measure(rounds)
     if case == "far":
         return distance.measure(server, user, rounds)
     if case == "tree":

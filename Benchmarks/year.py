@@ -250,6 +250,7 @@ def measure(
             if "cleanup" in parts:
                 yield from cleanup(new, runs // 10)
             if "months" in parts:
-                yield from months(new, runs * 30 // 365)
+                # Its ratios don't depend on the number of runs, and all of them would take hours.
+                yield from months(new, runs * 30 // 365 // 6)
         if "diagnose" in parts:
             yield from diagnose(server.directory, openers)
