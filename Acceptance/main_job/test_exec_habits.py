@@ -93,6 +93,10 @@ def test_a_loop_keeps_its_lines(desk, hosts, program, loop, warns):
         "false | EXEC a dd of=conf",
         "echo 'rm conf' | { EXEC a sh; exit; }",
         "EXEC a -- psql -d shop",
+        "echo new | { EXEC a -- sh -c 'cat > conf'; exit; }",
+        "echo new | { EXEC a 'cat | tee conf'; exit; }",
+        "echo new | { EXEC a 'base64 -d > conf'; exit; }",
+        "echo new | { EXEC a install /dev/stdin conf; exit; }",
     ],
 )
 def test_no_file_is_emptied_for_lack_of_input(desk, hosts, script):
@@ -109,6 +113,11 @@ def test_no_file_is_emptied_for_lack_of_input(desk, hosts, script):
         "echo new >x; dd if=x of=conf",
         "sh -c 'echo new >conf'",
         "psql --version; psql -V; echo new >conf",
+        "false && psql '--command=select 1'; echo new >conf",
+        "false && mysql '-eshow status'; echo new >conf",
+        "d=/var/lib/mysql; echo new >conf",
+        "R=; ls -d ${R}/bin/sh; echo new >conf",
+        "echo $(date) tee x; cat /dev/null 2>&1; echo new >conf",
     ],
 )
 def test_a_command_that_has_its_own_input_runs(desk, hosts, code):
@@ -124,7 +133,8 @@ def test_a_pipe_that_the_caller_leaves_open_holds_nothing_up(desk, hosts):
 
 def test_the_input_is_not_stored_and_a_resume_needs_the_same(desk, hosts):
     (hosts[0].home / "go").touch()
-    shell(desk, "printf made-up-word | EXEC all 'test -e go && cat > conf'", status=1)
+    failed = shell(desk, "printf made-up-word | EXEC all 'test -e go && cat > conf'", status=1)
+    assert "pipe it to the next command again" in failed.stdout
     for file in (desk.directory / "state").glob("reprise.sqlite*"):
         stored = file.read_bytes()
         assert b"made-up-word" not in stored and b"bWFkZS11cC13b3Jk" not in stored
@@ -140,6 +150,7 @@ def test_the_input_is_not_stored_and_a_resume_needs_the_same(desk, hosts):
 def test_help_does_not_take_the_place_of_a_command(desk, hosts):
     for command in ("df -h /", "df -h", "ls -lh", "ls --help", "du -sh /tmp", "passwd --stdin"):
         desk.reprise("exec", *desk.login, "all", *command.split(), status=64)
+    desk.reprise("--state", "state", "exec", "all", "df", "-h", status=64)
     for words in ("-h", "--help", "all --help", "--by 1 -h"):
         assert desk.reprise("exec", *words.split()) == desk.reprise("help", "exec")
     assert desk.runs() == []

@@ -121,8 +121,9 @@ enum Main {
   }
 
   private static func refuseHelpInsteadOfCommand() {
-    guard CommandLine.arguments.dropFirst().first == "exec",
-      let error = ExecCommand.refusal(ofHelpIn: Array(CommandLine.arguments.dropFirst(2)))
+    let words: ArraySlice<String> = CommandLine.arguments.dropFirst()
+    guard let start = words.firstIndex(of: "exec"), words.first == "exec" || words.first?.hasPrefix("-") == true,
+      let error = ExecCommand.refusal(ofHelpIn: Array(words[(start + 1)...]))
     else { return }
     refuse(error)
   }

@@ -1,0 +1,63 @@
+/// The programs that are known to work on standard input alone. Without any, they empty a file or succeed at nothing.
+package enum InputReaders {
+  /// Words that may stand before a command's name.
+  private static let leaders: Set<String> = [
+    "{", "!", "if", "then", "else", "do", "exec", "env", "sudo",
+  ]
+
+  /// Whether the script would run one of them on its own input. In doubt, it would not.
+  package static func occur(in script: String, depth: Int = 0) -> Bool {
+    let word =
+      /(?:'[^']*+'|"(?:[^"\\]|\\.)*+"|`[^`]*+`|\$\((?:[^()]|\([^()]*+\))*+\)|\\.|[^\s;&|()<>])++/
+    var rest: Substring = script[...]
+    var (command, writes, isFound): ([String], Bool, Bool) = ([], false, false)
+    while let next = rest.first {
+      if next == "<" { return false }
+      if let redirection = rest.prefixMatch(of: /(\d?)>[>&|]?[ \t]*/) {
+        writes = writes || redirection.1 != "2"
+        rest = rest[redirection.range.upperBound...]
+        rest = rest.dropFirst(rest.prefixMatch(of: word)?.count ?? 0)
+      } else if let found = rest.prefixMatch(of: word) {
+        command.append(unquoted(found.0))
+        rest = rest[found.range.upperBound...]
+      } else if next == "|", !rest.hasPrefix("||") {
+        // Whatever follows may be fed by the pipe.
+        return isFound || reads(command, writes: true, depth: depth)
+      } else {
+        rest = rest.dropFirst(next == "|" ? 2 : 1)
+        guard next.isNewline || !next.isWhitespace else { continue }
+        isFound = isFound || reads(command, writes: writes, depth: depth)
+        (command, writes) = ([], false)
+      }
+    }
+    return isFound || reads(command, writes: writes, depth: depth)
+  }
+
+  private static func reads(_ command: [String], writes: Bool, depth: Int) -> Bool {
+    var words: ArraySlice<String> = command[...]
+    while let first = words.first, leaders.contains(first) || first.contains(/^(?:\w+=|-)/) {
+      words = words.dropFirst(["-u", "-g"].contains(first) ? 2 : 1)
+    }
+    guard let program = words.popFirst()?.split(separator: "/").last else { return false }
+    let hasOperand: Bool = words.contains { !$0.hasPrefix("-") }
+    switch program {
+    case "tee": return hasOperand
+    case "cat", "base64": return writes && !hasOperand || words.contains("/dev/stdin")
+    case "cp", "install": return words.contains("/dev/stdin")
+    case "dd": return hasOperand && !words.contains { $0.hasPrefix("if=") }
+    case "chpasswd": return !words.contains { ["-h", "--help"].contains($0) }
+    case "crontab": return words.last == "-"
+    case "psql", "mysql": return !words.contains { $0.contains(/^(?:-\w*[ceflV]|--|[$`])/) }
+    case "sh", "bash":
+      words = words.drop { $0.wholeMatch(of: /-[esux]+/) != nil }
+      guard let option = words.popFirst() else { return true }
+      return depth < 4 && option.wholeMatch(of: /-[elux]*c/) != nil
+        && occur(in: words.first ?? "", depth: depth + 1)
+    default: return false
+    }
+  }
+
+  private static func unquoted(_ word: Substring) -> String {
+    String(word).replacing(/'([^']*+)'|"((?:[^"\\]|\\.)*+)"|\\(.)/) { $0.1 ?? $0.2 ?? $0.3 ?? "" }
+  }
+}
