@@ -40,3 +40,22 @@ def test_the_advice_works(desk, form, redirection):
 def test_other_text_on_standard_error_changes_nothing(desk):
     desk.write("work", f'step s {{ check not `{TOOL}` says "1.24" check `{TOOL}` says "other" }}')
     desk.run()
+
+
+@pytest.mark.parametrize("redirection", ["", "2>&1"])
+def test_not_never_holds_while_a_failing_command_prints_the_text(desk, redirection):
+    tool = f"{{ echo test failed >&2; exit 1; }} {redirection}"
+    step = 'step s { require not `%s` says "%s" run `touch ran` rollback `true` }'
+    desk.write("work", step % (tool, "failed"))
+    desk.reprise("run", "work", status=1)
+    assert not (desk.runbooks / "ran").exists()
+    desk.write("work", step % (tool, "warning"))
+    desk.run()
+
+
+def test_a_failing_command_says_nothing_whatever_it_prints(desk):
+    probe = '`echo "id: app: no such user" >&2; exit 1` says "app"'
+    desk.write("work", f"step s {{ unless {probe} run `touch ran` rollback `true` check {probe} }}")
+    text = desk.reprise("run", "work", status=1)
+    assert (desk.runbooks / "ran").exists()
+    assert "on standard error: id: app" in text and "`says` needs 0" in text

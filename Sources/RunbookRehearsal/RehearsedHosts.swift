@@ -101,7 +101,7 @@ final class RehearsedHosts: Sendable {
     let status = status(probe, step, place)
     // `not` swaps the two answers that a host can give.
     let raw = probe.isNegated && status < 2 ? 1 - status : status
-    return .init(status: raw, output: probe.says ?? "")
+    return .init(status: raw, output: raw == 1 ? "" : probe.says ?? "")
   }
 
   // MARK: - Questions

@@ -257,8 +257,8 @@ final class SimulatedLink: HostLink {
     case 1: answer = .doesNotHold
     default: answer = .cannotTell
     }
-    if let says = probe.says, answer == .holds, !result.output.contains(says) {
-      answer = .doesNotHold
+    if let says = probe.says, answer == .holds || answer == .doesNotHold && probe.isNegated {
+      answer = result.output.contains(says) ? .holds : .doesNotHold
     }
     if probe.isNegated {
       if answer == .holds {

@@ -25,7 +25,7 @@ _find_base() {
       [ -s "$_base/$1" ] && _is_private "$_base" && return
     done
   done
-  return 1
+  false
 }
 
 # _survey DIRECTORY: sets _umask, and _free to the KiB that are free there or `-`, with one fork.
@@ -51,7 +51,7 @@ _choose_base() {
       _try_base "$1" && return
     done
   done
-  return 1
+  false
 }
 
 # _try_base RUN/HOST: creates the state directory in _base, if that has _least KiB free and accepts data.
@@ -79,7 +79,7 @@ _try_base() {
     rm -f -- "$_base/$1/writable" 2>/dev/null
   fi
   rmdir -- "$_base/$1/epochs" "$_base/$1" "$_base/${1%/*}" 2>/dev/null
-  return 1
+  false
 }
 
 # Succeeds if a reboot empties _base.

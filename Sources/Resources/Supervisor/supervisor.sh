@@ -320,7 +320,7 @@ _has_living() {
     _member=${_file##$_prefix}
     _exists "$_member" && return
   done
-  return 1
+  false
 }
 
 # A killer is at work on a script of _key.
@@ -468,7 +468,7 @@ _make_fifos() {
   # A script run as another user may reopen them as /dev/stderr. Only we can enter their directory.
   mkfifo -m 622 "$_fifos.0.o" "$_fifos.0.e" "$_fifos.1.o" "$_fifos.1.e" 2>/dev/null && _take_turn && return
   _fifos=''
-  return 1
+  false
 }
 
 # Opens the FIFOs of _turn, and only then closes those of the last one.
@@ -778,7 +778,7 @@ _end() {
   fi
   _name_survivors
   printf '\n%s E %s %s\n' "$_nonce" "$_key" "$_named$_record" >&2 2>/dev/null
-  return 1
+  false
 }
 
 # _attach FILE…: sends the measured files ahead of the end record if they are small, which saves a status request.
@@ -1106,7 +1106,8 @@ _judge() {
     _code=126
     return
   fi
-  case $_code in 0) _answer=h ;; 1) _answer=d ;; esac
+  # `not … says` must not hold for a command that prints the text and then exits with 1.
+  case $_code:${1:+$2} in 0:* | 1:?1) _answer=h ;; 1:*) _answer=d ;; esac
   if [ "$1" ] && [ "$_answer" = h ]; then
     _has_text "$_printed" "$1" && return
     _answer=d
@@ -1252,7 +1253,7 @@ _guard() {
     'epochs/*') return 2 ;;
   esac
   _reply S "${_text#epochs/}"
-  return 1
+  false
 }
 
 # _t NUMBER CODE: stores a script in a file, for later frames of this link. It contains no values. An empty

@@ -10,7 +10,9 @@ struct CheckText {
     let question = (check.isNegated ? "not " : "") + (call.asked ?? asked(check))
     var lines = Detail.check.lines(question, remark: check.origin.place) + call.answerLines
     if let answer {
-      lines += Detail.found.lines(found(answer, step, call), remark: "(" + remarks(check, answer, task) + ")")
+      let isFromErrors: Bool = Self.hasFailedToSay(check, answer) && answer.text.isEmpty && !answer.errorText.isEmpty
+      let text: String = (isFromErrors ? "on standard error: " : "") + found(answer, step, call)
+      lines += Detail.found.lines(text, remark: "(" + remarks(check, answer, task) + ")")
     }
     if answer == nil, let values = values(in: check, step, task.id) {
       lines.append(Detail.found.line(values))
@@ -54,6 +56,12 @@ struct CheckText {
     return (keyword + (check.isNegated ? " not" : "") + " `\(code.text) || \(exit)`", "|| " + exit)
   }
 
+  /// Its status has decided a `says`, so the output may well show the wanted text.
+  private static func hasFailedToSay(_ check: Check, _ answer: ProbeAnswer) -> Bool {
+    guard case .code(_, .some) = check.subject else { return false }
+    return !check.isNegated && answer.status == 1 && answer.answer == .doesNotHold
+  }
+
   /// The check's text without backticks and without a leading `not`, which the caller adds.
   private func asked(_ check: Check) -> String {
     var text = check.text.filter { $0 != "`" }
@@ -92,6 +100,7 @@ struct CheckText {
     {
       parts[0] += ": only 0 is yes, and only 1 is no"
     }
+    if Self.hasFailedToSay(check, answer) { parts[0] += ": `says` needs 0" }
     // The HTTP status was as expected, so the body decided.
     if case .http(_, _, .some) = check.subject, answer.status == 0 { parts = ["the body"] }
     if let duration = answer.duration { parts.append(DurationText.of(duration)) }
