@@ -132,7 +132,12 @@ struct WrittenValue {
       }
       return String(quoted.dropFirst().dropLast().replacing(/\\([\\"$`])/) { $0.1 })
     }
-    if let quoted = written.wholeMatch(of: /'((?:[^']|'')*+)'(?:\s*#.*)?/)?.1 {
+    if syntax == .toml, let quoted = written.wholeMatch(of: /'''(.*?)'''(?:\s*#.*)?/)?.1 {
+      return String(quoted)
+    }
+    if let quoted = written.wholeMatch(of: /'((?:[^']|'')*+)'(?:\s*#.*)?/)?.1,
+      syntax != .toml || !quoted.contains("'")
+    {
       return String(quoted).replacing("''", with: syntax == .yaml ? "'" : "")
     }
     let comment: Range<String.Index>? = written.firstRange(of: syntax == .toml ? /#/ : /[ \t]#/)
@@ -157,13 +162,14 @@ struct WrittenValue {
     return text.contains(/^[\[{]|^- |: |:$/) ? "is nested; if it is text, put it in quotes" : nil
   }
 
-  /// Whether a shell would evidently put something else in the place of a `$`.
+  /// Whether a shell would evidently put something else in the place of a `$` or of backticks.
   private static func expands(_ written: String, names: Set<String>) -> Bool {
     if written.hasPrefix("'") { return false }
     let value: Substring =
       written.prefixMatch(of: /"(?:[^"\\]|\\.)*+"/)?.0
       ?? written[..<(written.firstRange(of: /[ \t]#/)?.lowerBound ?? written.endIndex)]
-    return value.matches(of: /\\.|\$([{(]|\w+)/).contains { match in
+    return value.matches(of: /\\.|\$([{(]|\w+)|`[^`]+`/).contains { match in
+      if match.0.hasPrefix("`") { return true }
       guard let name = match.1.map(String.init) else { return false }
       return ["{", "("].contains(name) || names.contains(name.lowercased())
         || name.wholeMatch(of: /[A-Z][A-Z0-9_]+/) != nil
