@@ -48,7 +48,8 @@ def test_a_path_may_begin_in_the_home_on_the_host(desk):
 
 
 @pytest.mark.parametrize(
-    ("pattern", "status"), [("~/*", 65), ("~/$all", 1), ("~other/f", 65), ("/etc/app/*.conf", 65)]
+    ("pattern", "status"),
+    [("~/*", 65), ("~/$all", 1), ("~/./$all", 1), ("~other/f", 65), ("/etc/app/*.conf", 65)],
 )
 def test_what_stash_still_refuses(desk, pattern, status):
     (desk.directory / "precious").touch()
@@ -66,6 +67,7 @@ def test_a_local_path_gets_a_warning(desk):
 @pytest.mark.skipif(not HAS_NAMESPACES, reason="needs a mount namespace")
 def test_one_file_of_a_service_in_etc_can_be_set_aside(desk):
     desk.write("work", 'input name: string step s { stash "/etc/nginx/$name" }')
+    desk.write("motd", 'step s { stash "/etc/motd" }')
     script = f"""mkdir etc; cp -RP /etc/passwd /etc/group /etc/alternatives etc
     mount --bind etc /etc; cd /etc
     mkdir -p nginx/sites-enabled; ln -s ../sites-available/default nginx/sites-enabled/default
@@ -74,7 +76,8 @@ def test_one_file_of_a_service_in_etc_can_be_set_aside(desk):
       r run work --input "name=$name" || echo refused
     done
     r run work --input name=sites-enabled/default; echo "left: $(ls -A nginx/sites-enabled)"
-    r rollback work --yes; readlink nginx/sites-enabled/default; ls -A nginx"""
+    r rollback work --yes; readlink nginx/sites-enabled/default; ls -A nginx
+    echo hello > motd; r run motd; ls; r rollback motd --yes; cat motd; ls -A | grep -c ."""
     done = subprocess.run(
         ["unshare", "-Urm", "sh", "-ec", script],
         cwd=desk.directory,
@@ -84,6 +87,7 @@ def test_one_file_of_a_service_in_etc_can_be_set_aside(desk):
         timeout=120,
     )
     expected = "refused\n" * 3 + "left: \n../sites-available/default\nsites-enabled\n"
+    expected += "alternatives\ngroup\nnginx\npasswd\nhello\n5\n"
     assert done.stdout == expected, done.stderr
 
 

@@ -86,3 +86,27 @@ def test_what_is_missing_now_although_an_earlier_step_may_create_it(desk, step, 
         assert row["found"] in desk.reprise("plan", "work")
     else:
         assert "found" not in row
+
+
+@pytest.mark.parametrize(
+    ("action", "found"),
+    [
+        ('stash "~/nignx/default"', "nothing matches ~/nignx/default"),
+        ('stash "~/app/conf" "~/app/*.old"', "nothing matches ~/app/*.old"),
+        ('stash "/etc/ssh"', "only single files"),
+        ('download "~/typo" to "$host"', "/typo is not a file"),
+        ('stash "~/app/conf"', None),
+        ('download "~/app/*" to "$host/"', None),
+    ],
+)
+def test_what_a_stash_or_a_download_would_not_find(desk, action, found):
+    [host] = desk.add_hosts("db-1")
+    (host.home / "app").mkdir()
+    (host.home / "app/conf").touch()
+    desk.write_steps(f"step s on db {{ {action} }}")
+    [row] = desk.json("plan", "work", *desk.login)
+    assert row["verdict"] == "wouldRun" and not list(host.home.glob("**/.reprise-stash"))
+    if found:
+        assert found in row["found"] and row["found"] in desk.reprise("plan", "work", *desk.login)
+    else:
+        assert "found" not in row

@@ -21,14 +21,13 @@ extension ExchangeBuilder {
     return exchange
   }
 
-  /// The exchange that asks whether the task's directory, or the file that it edits, is there now.
+  /// The exchange that asks whether the paths that the task needs are there now.
   func placeQuestion(for id: TaskID) -> Exchange? {
-    guard let step = state.index.step(id.step),
-      case .builtIn(_, let library, _)? = step.action?.kind.preview(hasLocalText: false)
+    guard let step = state.index.step(id.step), let question = step.action?.kind.placeQuestion
     else { return nil }
     let probe: Exchange.Probe = Exchange.Probe(
       stage: .unless, index: step.unless.count,
-      script: script(for: .builtIn("reprise_foresee_place", library: library), id, step),
+      script: script(for: question, id, step),
       limit: Limits.checkMilliseconds)
     return exchange("", [.probe(probe)], id, step, attempt: 1)
   }

@@ -43,11 +43,15 @@ reprise_require_source() {
   exit 66
 }
 
-reprise_download() {
+reprise_find_sources() {
   case $reprise_local in
     */) reprise_list_sources > /dev/null ;;
     *) reprise_require_source ;;
   esac
+}
+
+reprise_download() {
+  reprise_find_sources
   echo "downloading $reprise_path to $reprise_local"
   reprise_hand_over
 }

@@ -22,10 +22,12 @@ reprise_locate() {
   pattern=${1##*/}
   reprise_expand_home "${1%/*}"
   reprise_open_origin "$expanded"
-  # A user can't write beside their home.
-  is_home=''
-  if [ "${1%/*}" = \~ ] && [ -z "$reprise_to" ]; then is_home=yes; fi
-  reprise_expand_home "${reprise_to:-${directory%/*}${is_home:+/${directory##*/}}/.reprise-stash}"
+  is_home='' is_inside=''
+  # shellcheck disable=SC3013 # every supported shell has -ef
+  if [ "${1#\~}" != "$1" ] && [ "$directory" -ef "$HOME" ]; then is_home=yes; fi
+  # A user can't write beside their home, and nothing belongs beside /etc.
+  if [ -z "$reprise_to" ] && { [ -n "$is_home" ] || [ "$directory" = /etc ]; }; then is_inside=yes; fi
+  reprise_expand_home "${reprise_to:-${directory%/*}${is_inside:+/${directory##*/}}/.reprise-stash}"
   reprise_walk "$expanded/$reprise_mark/."
   place=$_real
 }
@@ -95,21 +97,25 @@ reprise_place() {
     '' | . | ..) echo "refused: $1 names no files" >&2; exit 64 ;;
   esac
   case $directory/ in
-    /etc/?*/)
-      case $pattern in
+    /etc/*)
+      case $directory/$pattern in
+        /etc/passwd | /etc/group | /etc/shadow | /etc/gshadow | /etc/sudoers | /etc/nsswitch.conf)
+          echo "refused: $1 is a system file that the rollback needs to log in" >&2
+          exit 64
+          ;;
         *['*?[']* | *\\*) ;;
         *) if [ -L "$origin/$pattern" ] || [ ! -d "$origin/$pattern" ]; then return 0; fi ;;
       esac
       echo "refused: $1 is in the system directory $directory, where only single files can be stashed" >&2
       exit 64
       ;;
-    / | /bin/* | /boot/* | /dev/* | /etc/* | /lib/* | /lib32/* | /lib64/* | /libx32/* | /proc/* | \
+    / | /bin/* | /boot/* | /dev/* | /lib/* | /lib32/* | /lib64/* | /libx32/* | /proc/* | \
       /run/* | /sbin/* | /sys/* | /usr/* | /var/)
       echo "refused: $1 is in the system directory $directory" >&2
       exit 64
       ;;
   esac
-  case ${1%/*} in \~) kind=/home/ ;; *) kind=$directory/ ;; esac
+  if [ -n "$is_home" ]; then kind=/home/; else kind=$directory/; fi
   case $kind in
     /home/ | /root/ | /opt/ | /srv/ | /var/lib/ | /var/tmp/ | /tmp/ | /mnt/ | /media/)
       # Allow specific entries here, such as a service's directory, but not a pattern for everything.
@@ -149,7 +155,7 @@ reprise_device() {
 reprise_check() {
   [ -d "$directory" ] || return 0
   reprise_open_stash
-  [ -z "$is_home" ] || return 0
+  [ -z "$is_inside" ] || return 0
   here=$(reprise_device "$directory")
   there=$(reprise_device "$place")
   case $place/ in
@@ -423,6 +429,16 @@ reprise_stash() {
   reprise_each reprise_place reprise_stash_one
   if [ -z "$has_moved" ]; then reprise_exit_unchanged; fi
 }
+
+reprise_foresee_one() {
+  own_state=
+  reprise_lots "$origin" "$pattern" ''
+  if [ "$moved" -gt 0 ]; then return 0; fi
+  echo "nothing matches $line" >&2
+  exit 66
+}
+
+reprise_foresee_stash() { reprise_each reprise_place reprise_foresee_one; }
 
 reprise_unstash_one() {
   reprise_open_stash

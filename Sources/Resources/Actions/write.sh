@@ -93,7 +93,7 @@ reprise_make_parents() (
       exit 1
     fi
     reprise_sync "$_parent"
-    echo "created $_real/"
+    echo "made the directory $_real"
   done
   reprise_protect_store
 )

@@ -72,7 +72,8 @@ actor TaskProber {
       }
       for await (id, finding) in group { findings[id] = finding }
     }
-    return step.hasFile ? await notingMissingPlaces(findings, state) : findings
+    return step.action?.kind.placeQuestion == nil
+      ? findings : await notingMissingPlaces(findings, state)
   }
 
   /// An earlier step may yet create a file or directory, but a mistyped path looks the same: so say what is missing now.
@@ -80,9 +81,11 @@ actor TaskProber {
     -> [TaskID: Finding]
   {
     await withTaskGroup(of: ForecastRow.self) { group in
-      for case .assumed(let row) in findings.values {
-        guard case .unknown = row.verdict else { continue }
-        group.addTask { await self.notingMissingPlace(row, state) }
+      for case .assumed(let row) in findings.values where row.change == nil {
+        switch row.verdict {
+        case .unknown, .wouldRun: group.addTask { await self.notingMissingPlace(row, state) }
+        default: break
+        }
       }
       var noted: [TaskID: Finding] = findings
       for await row in group { noted[row.task] = .assumed(row) }
@@ -93,7 +96,7 @@ actor TaskProber {
   private func notingMissingPlace(_ row: ForecastRow, _ state: RunState) async -> ForecastRow {
     guard let question = ExchangeBuilder(state, vault).placeQuestion(for: row.task),
       let answer = try? await ask(question, for: row.task, isForPlace: true).answers.last,
-      answer.status == 66
+      [64, 66].contains(answer.status)
     else { return row }
     var noted: ForecastRow = row
     noted.found = vault.redactor.redact(answer)

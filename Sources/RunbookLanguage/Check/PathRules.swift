@@ -83,6 +83,11 @@ struct PathRules: FilePass {
       help: "name the directory without wildcards")
   }
 
+  /// The files of `/etc` without which a rollback could not log in.
+  private static let loginFiles: Set<Substring> = [
+    "passwd", "group", "shadow", "gshadow", "sudoers", "nsswitch.conf",
+  ]
+
   /// Checks a path for `stash`. A `$name` can have any value, so only the text before it is checked.
   private func checkMoved(_ path: StringSyntax) {
     guard case .text(let start)? = path.pieces.first?.content, start != "?" else { return }
@@ -98,7 +103,9 @@ struct PathRules: FilePass {
         help: "name the directory without wildcards")
     }
     let isEverything = pattern.hasPrefix("[") || pattern.utf8.allSatisfy { "*?.".utf8.contains($0) }
-    let isConfiguration: Bool = parts.first == "etc" && parts.count > 1
+    let isNamed: Bool =
+      isWhole && !pattern.contains(where: "*?[".contains) && !Self.loginFiles.contains(pattern)
+    let isConfiguration: Bool = parts.first == "etc" && (parts.count > 1 || isNamed)
     let isSystem =
       directory.isEmpty && isWhole || directory == "var"
       || parts.first.map { Self.systemDirectories.contains(String($0)) } ?? false

@@ -36,6 +36,9 @@ package protocol ActionKind: Sendable {
   ///
   /// - Parameter hasLocalText: `$reprise_content` holds the text of the file to transfer.
   func preview(hasLocalText: Bool) -> ActionProgram?
+  /// A read-only script that runs no code of the runbook. It exits with 66 if a path that the action needs is missing
+  /// now, and with 64 if the action would refuse one.
+  var placeQuestion: ActionProgram? { get }
 
   /// Runs before a further attempt. Exits with 1 and names the files that it would replace, and that someone has
   /// changed since the last one.
@@ -57,6 +60,10 @@ extension ActionKind {
   func values(_ context: ActionContext) -> [String: String] { [:] }
   var timeoutExplanation: Phrase? { nil }
   func preview(hasLocalText: Bool) -> ActionProgram? { nil }
+  var placeQuestion: ActionProgram? {
+    guard case .builtIn(_, let library, _)? = preview(hasLocalText: false) else { return nil }
+    return .builtIn("reprise_foresee_place", library: library)
+  }
 }
 
 /// Half a sentence, in the languages of reports.

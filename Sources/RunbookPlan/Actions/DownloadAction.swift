@@ -16,6 +16,7 @@ struct DownloadAction: ActionKind {
   var localPath: Template? { local }
 
   var script: ActionProgram? { .builtIn("reprise_download", library: Self.library) }
+  var placeQuestion: ActionProgram? { .builtIn("reprise_find_sources", library: Self.library) }
   var handover: Handover? { .download(to: local, library: Self.library) }
 
   func values(_ context: ActionContext) -> [String: String] {

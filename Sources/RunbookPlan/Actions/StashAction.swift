@@ -13,6 +13,7 @@ struct StashAction: ActionKind {
   var changesFiles: Bool { true }
 
   var script: ActionProgram? { call("reprise_stash") }
+  var placeQuestion: ActionProgram? { call("reprise_foresee_stash") }
 
   func values(_ context: ActionContext) -> [String: String] {
     [

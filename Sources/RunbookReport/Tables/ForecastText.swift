@@ -322,8 +322,10 @@ package struct ForecastText {
   }
 
   private func said(_ row: ForecastRow) -> String? {
-    if case .unknown = row.verdict, let found = row.found {
+    switch (row.verdict, row.found) {
+    case (.unknown, let found?), (.wouldRun, let found?):
       return "at present, " + Printable.firstLine(found.errorText).text
+    default: break
     }
     guard case .stops(let stage, let position, _) = row.verdict, let found = row.found else {
       return nil
@@ -375,7 +377,7 @@ package struct ForecastText {
       $0.name(row.task)
       $0.fields(("items", row.items.unlessEmpty))
       switch row.verdict {
-      case .wouldRun: $0.fields(("verdict", "wouldRun"))
+      case .wouldRun: $0.fields(("found", said(row)), ("verdict", "wouldRun"))
       case .wouldAsk: $0.fields(("verdict", "wouldAsk"))
       case .holds: $0.fields(("verdict", "holds"))
       case .leftOut: $0.fields(("reason", isOmitted(row) ? "not selected" : nil), ("verdict", "leftOut"))
