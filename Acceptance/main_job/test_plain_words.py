@@ -50,6 +50,7 @@ def test_a_file_that_an_earlier_attempt_wrote_is_still_called_changed(desk):
     [
         (f"step s {{ {REFUSED} apply `true` }}", False),
         (f"phase p {{ step s {{ {REFUSED} }} apply `true` }}", False),
+        ('step s { write "~/a/b" { content "a" parents validate `false` } apply `true` }', False),
         (
             f'phase p {{ step r {{ write "~/r" {{ content "a" }} }} step s {{ {REFUSED} }} '
             "apply `true` }",
@@ -90,3 +91,24 @@ def test_a_refused_connection_is_named_without_the_shell(desk):
 def test_help_begins_with_the_common_options(desk, command, first):
     text = desk.reprise(command, "--help").partition("ARGUMENTS:")[2]
     assert re.findall(r"(?m)^([A-Z ]+):\n +(\S+)", text)[0] == ("COMMON OPTIONS", first)
+
+
+def test_a_resume_that_fails_with_the_old_code_ends_with_the_edit(desk):
+    step = "step s { run `%s` rollback `true` }"
+    screen(desk, step % "false", status=1)
+    assert screen(desk, step % "true", "resume", status=1).count(" --adopt") == 2
+    text = desk.reprise("resume", "--adopt", "--yes")
+    assert "Ran again after the correction" in text and "From before" not in text
+
+
+def test_a_cancelled_run_offers_its_rollback(desk):
+    screen(desk, 'step a { run `true` rollback `true` } step b { confirm "Go?" }', status=75)
+    assert "To roll back:" in desk.reprise("cancel", "work", status=None)
+
+
+def test_check_warns_once_about_an_inventory_that_runbooks_share(desk):
+    (desk.runbooks / "hosts.ini").write_text("[db]\ndb-1 ansible_connection=local\n")
+    for name in ("one", "two"):
+        desk.write(name, 'inventory "hosts.ini"\nhosts db is "db-1"\nstep s on db { check `true` }')
+    text = desk.reprise("check")
+    assert text.count("warning[") <= 1 and "two.runbook: no errors" in text

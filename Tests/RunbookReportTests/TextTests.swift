@@ -13,6 +13,15 @@ import Testing
     #expect(Printable.text(hostile) == "^[[2J^[]0;title^Gok^M^J<9B>31m<202E>txt^@")
   }
 
+  @Test func aTerminalBreaksProseBetweenWordsAndNeverACommand() {
+    let command = "reprise resume 7f3c --adopt --yes"
+    let lines = Line("Run 7f3c has stopped. To continue:  ").ending(with: command, onOwnLine: true)
+    var style = Style.plain
+    #expect(lines.rendered(style) == "Run 7f3c has stopped. To continue:\n  \(command)\n")
+    style.columns = 19
+    #expect(lines.rendered(style) == "Run 7f3c has\nstopped. To\ncontinue:\n  \(command)\n")
+  }
+
   @Test func keepsAccentsAndReplacesWhatIsNoUTF8() {
     #expect(Printable.text(bytes: Array("réussi".utf8) + [0xFF]) == "réussi\u{FFFD}")
   }

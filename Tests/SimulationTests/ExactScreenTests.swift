@@ -92,7 +92,9 @@ struct ExactScreenTests {
     )
   }
 
-  @Test(arguments: [(1, "✓ 2 other hosts\n"), (2, "✓ the other 3 hosts\n")])
+  @Test(arguments: [
+    (1, "✓ done on db1 and db2; not started on db4\n"), (2, "✓ the other 3 hosts\n"),
+  ])
   func theOtherHostsAreCountedOverAllBatches(size: Int, expected: String) async throws {
     let text = try await Screen(
       #"rolling db by \#(size) { step one on db { run `fail` no rollback "a test" } }"#

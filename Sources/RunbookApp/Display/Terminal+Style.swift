@@ -14,7 +14,9 @@ extension Terminal {
     case .never: isColored = false
     case .auto: isColored = environment("NO_COLOR") == nil && isCapable(output)
     }
-    return Style(isUnicode: isUnicode, isColored: isColored)
+    var style: Style = Style(isUnicode: isUnicode, isColored: isColored)
+    if isCapable(output) { style.columns = size(output).width }
+    return style
   }
 
   /// Whether the locale's characters are UTF-8, by the first of its variables that is set.

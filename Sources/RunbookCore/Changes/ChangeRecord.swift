@@ -167,6 +167,9 @@ extension TaskState {
       || step.action == nil && (hasSucceeded || changeLog.wasPassed && outcome != .abandoned)
   }
 
+  /// Its last attempt has the run's present values, and the change of an earlier one was not undone.
+  package var hasChangedAgain: Bool { changeLog.pinned == nil && !changeLog.earlier.isEmpty }
+
   package var hasRemainder: Bool { !changeLog.remainders.isEmpty }
 
   package func problem(ofTextPrintedBy attempt: AttemptKey) -> String? {

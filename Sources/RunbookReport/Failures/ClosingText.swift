@@ -81,7 +81,7 @@ package struct ClosingText {
   private func lines(of outcome: RunOutcome) -> [Line] {
     switch outcome {
     case .succeeded:
-      return results + notUndone + StillChangedText(changed: situation.stillChanged, state: state).afterSuccess + [success]
+      return results + notUndone + StillChangedText(changed: situation.stillChanged, state: state).afterSuccess + [success.asProse]
     case .failed where situation.failures.isVerdict && !state.isRollbackHalted:
       return failures + notUndone + owed + noReturn + alternatives + last("ended", ". To look again:  ")
     case .failed where situation.failures.adviseNewRun && !state.isRollbackHalted:
@@ -114,7 +114,7 @@ package struct ClosingText {
       return failures + notUndone + owed + noReturn + alternatives + last("stopped", lead)
     case .cancelled:
       let by = state.cancelledBy.map { " by \($0)" } ?? ""
-      return notUndone + owed
+      return notUndone + owed + alternatives
         + (situation.next.main == .rollback
           ? last("was cancelled\(by) during rollback", ". To undo the rest:  ")
           : last("was cancelled\(by)", ". To continue:  "))
@@ -225,7 +225,11 @@ package struct ClosingText {
       } else {
         head.append(count == 1 ? "one task is in doubt." : "\(count) tasks are in doubt.")
       }
-      return failures + owed + [head]
+      // The hosts that need no decision still show their ✓, which is easily taken for the rollback's.
+      let isUntouched: Bool =
+        state.doubts.contains { $0.doubt == .changed } && !state.tasks.values.contains(where: \.isUndoneWell)
+      let waiting: [Line] = isUntouched ? [Line("No rollback has completed yet, on any host.")] : []
+      return failures + owed + [head.asProse] + waiting
         + DoubtText(state: state, clock: clock, commands: commands, lineCounts: evidence.lineCounts)
         .lines + alternatives
     case .waitingForPerson:
@@ -356,14 +360,19 @@ package struct ClosingText {
     let siblings: [TaskState] = state.tasks.values.filter { steps.contains($0.id.step) }
     let failedHosts: Set<String> = Set(failed.compactMap(\.id.host))
     let others: Set<String> = Set(siblings.compactMap(\.id.host)).subtracting(failedHosts)
-    let good: Int = others.subtracting(state.strandedHosts)
-      .subtracting(siblings.filter { $0.undo != .none || !$0.hasSucceeded }.compactMap(\.id.host)).count
+    let done: Set<String> = others.subtracting(state.strandedHosts)
+      .subtracting(siblings.filter { $0.undo != .none || !$0.hasSucceeded }.compactMap(\.id.host))
+    // After a failed rollback, a ✓ would be taken for that rollback's.
+    let good: Int = state.outcome == .rollbackFailed ? 0 : done.count
     let members: [String] = steps.compactMap { state.index.step($0)?.group }.flatMap { state.members(of: $0, at: nil) }
     let isAll: Bool = good == others.union(members).subtracting(failedHosts).count
     var line = Line()
     if good > 0 {
       line.append(ShownState.done.glyph)
-      line.append(!isAll ? " " + Words.count(good, "other host") : good == 1 ? " the other host" : " the other \(good) hosts")
+      let named: String = " done on " + Words.list(state.remainingHosts.filter(done.contains), most: 4)
+      line.append(!isAll ? named : good == 1 ? " the other host" : " the other \(good) hosts")
+      let rest: [String] = members.withoutRepeats.filter { !others.contains($0) && !failedHosts.contains($0) }
+      if !rest.isEmpty { line.append("; not started on " + Words.list(rest, most: 4)) }
     }
     if !state.hasTouchedHosts {
       if good > 0 { line.append("; ") }
@@ -437,6 +446,9 @@ package struct ClosingText {
 
   private func withMainCommand(_ line: Line) -> [Line] {
     // Starting again is an offer, which must not read as part of the verdict.
-    situation.next.main.map { line.ending(with: commands.text(of: $0, state), onOwnLine: state.outcome == .rolledBack) } ?? [line]
+    guard let main = situation.next.main else { return [line.asProse] }
+    let needsInput: Bool = state.binding.inputs[AdHocCommand.inputSeal] != nil && main != .rollback && main != .cleanUp
+    return (needsInput ? [Line("Its input was not stored, so pipe it to the next command again.")] : [])
+      + line.ending(with: commands.text(of: main, state), onOwnLine: state.outcome == .rolledBack)
   }
 }

@@ -21,9 +21,7 @@ struct StillChangedText {
       changed.dropped,
       under: "Perhaps left half done, because the step was dropped after its action had run:"
     ) { _ in nil }
-      + list(changed.outdated, under: "From before the correction, so a fresh run may differ:") {
-        _ in nil
-      }
+      + outdated
       + list(
         changed.mixed,
         under: "Undone across two versions, so check the result:"
@@ -32,6 +30,18 @@ struct StillChangedText {
         changed.remaining(in: state, ReportWords(.en)).map { ($0, $1) },
         under: state.rollbacks.isEmpty && !state.corrections.remainders.isEmpty
           ? "Still there after the rewind:" : "Still there after the rollback:")
+  }
+
+  private var outdated: [Line] {
+    func hasRunAgain(_ id: TaskID) -> Bool { state.tasks[id]?.hasChangedAgain ?? false }
+    return list(
+      changed.outdated.filter { !hasRunAgain($0) },
+      under: "From before the correction, so a fresh run may differ:"
+    ) { _ in nil }
+      + list(
+        changed.outdated.filter(hasRunAgain),
+        under: "Ran again after the correction, but the earlier attempt was not undone:"
+      ) { _ in nil }
   }
 
   private func table(_ kept: [(step: String, reason: String)], under head: String) -> [Line] {

@@ -94,8 +94,16 @@ struct LiveTree {
     line.append(own.state.glyph)
     line.append(
       " " + (loop.map { Words.count($0.count, "item") } ?? Words.count(own.stepCount, "step")))
+    if own.state == .rolledBack, keepsChanges(id) { line.append(", in part", .attention) }
     if let length = own.length(now: now) { line.append(" " + DurationText.of(length), .quiet) }
     return [line]
+  }
+
+  private func keepsChanges(_ id: Int) -> Bool {
+    state.index[id].children.contains(where: keepsChanges)
+      || picture.nodes[id].tasks.contains {
+        state.shown($0) == .done && $0.isTouched && state.index.step($0.id.step)?.changesHost == true
+      }
   }
 
   private func isRollingBack(_ id: Int) -> Bool {

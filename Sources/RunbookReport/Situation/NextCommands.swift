@@ -60,7 +60,9 @@ package struct NextCommands: Sendable {
         + Self.overriding(state) + Self.skipping(state)
         + Self.leaving(state) + Self.accepting(state) + RewindAdvice(state).commands(orWithout: [])
     // Not `resume`: the operator must not continue a mistaken rollback unknowingly.
-    case .cancelled: main = state.rollbacks[Instance("")] == .underway ? .rollback : .resume
+    case .cancelled:
+      main = state.rollbacks[Instance("")] == .underway ? .rollback : .resume
+      if main == .resume, state.hasSomethingToUndo { alternatives = [.rollback] }
     case .rolledBack: main = .startAgain(on: nil)
     case .closed:
       main =

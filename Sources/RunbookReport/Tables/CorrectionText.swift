@@ -98,7 +98,7 @@ package struct CorrectionText {
         .ending(with: command(["--adopt"], offer.keeping?.rerun ?? [], [], mark))
     }
     if let keeping = offer.keeping {
-      lines += Line("To keep what is finished, and use the new version from here on:  ")
+      lines += Line("To keep what is finished as it ran, and use the edit only for the rest:  ")
         .ending(with: command(["--adopt"], keeping.rerun, keeping.accepted, mark))
     }
     if let rewinding = offer.rewinding {

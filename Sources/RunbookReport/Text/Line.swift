@@ -10,6 +10,7 @@ package struct Line: Codable, Hashable, Sendable, ExpressibleByStringLiteral {
     var isExact = false
   }
   package private(set) var spans: [Span] = []
+  var isProse: Bool = false
 
   package init() {}
   package init(_ text: String, _ tone: Tone? = nil) { append(text, tone) }
@@ -60,7 +61,8 @@ package struct Line: Codable, Hashable, Sendable, ExpressibleByStringLiteral {
 extension [Line] {
   /// All lines with a line end after each.
   package func rendered(_ style: Style, width: Int? = nil) -> String {
-    map { $0.rendered(style, width: width) + "\n" }.joined()
+    let columns: Int = width == nil ? style.columns ?? .max : .max
+    return flatMap { $0.wrapped(at: columns) }.map { $0.rendered(style, width: width) + "\n" }.joined()
   }
 }
 
@@ -99,6 +101,6 @@ extension Line {
     while line.spans.last?.text.last == " " { line.spans[line.spans.count - 1].text.removeLast() }
     var below = Line()
     below.append(exact: "  " + command, .strong)
-    return [line, below]
+    return [line.asProse, below]
   }
 }

@@ -22,6 +22,8 @@ package struct Style: Hashable, Sendable {
   /// actions stay as they are.
   package var isUnicode: Bool
   package var isColored: Bool
+  /// The terminal's width, at which prose is wrapped; nil for any other output.
+  package var columns: Int?
 
   package init(isUnicode: Bool, isColored: Bool) {
     self.isUnicode = isUnicode

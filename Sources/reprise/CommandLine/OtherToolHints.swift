@@ -19,7 +19,7 @@ enum OtherToolHints {
     }
     if command == "exec" { return meaning(ofExecRefusal: reason) }
     let rest = words.dropFirst()
-    if command == "run", let look = rest.first(where: ["--check", "--dry-run"].contains) {
+    if command == "run", let look = rest.first(where: ["--check", "--dry-run", "--dryrun"].contains) {
       return .usage(
         "`reprise run` has no \(look)",
         help: "what it would do: `\(typed(["plan"] + rest.filter { $0 != look }))`")

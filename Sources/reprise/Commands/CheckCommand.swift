@@ -57,6 +57,7 @@ struct CheckCommand: Command {
       reviews[shell] = ShellReview.localDiagnostics(of: members.flatMap(\.1.result.sources), shell: shell)
     }
     var shown: [Origin: Set<String>] = [:]
+    var told: Set<String> = []
     for (shell, (file, result)) in zip(shells, compiled) {
       let files = Set(result.sources.map(\.name))
       let ofCode = (reviews[shell, default: []] + Binder.openInputs(of: result)).filter { found in
@@ -76,7 +77,9 @@ struct CheckCommand: Command {
           }
         })
       if diagnostics.contains(where: \.isError) { status = .runbook }
-      write(diagnostics, file)
+      // Runbooks share their inventory, and with it its warnings.
+      let new: [Diagnostic] = diagnostics.filter { json || $0.isError || told.insert(Self.json($0)).inserted }
+      write(new, file)
     }
     for (inventory, reason, files) in unread {
       Output.error.write(

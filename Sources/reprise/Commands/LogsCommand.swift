@@ -2,6 +2,7 @@ import ArgumentParser
 import RunbookApp
 import RunbookCore
 import RunbookEngine
+import RunbookReport
 import RunbookSystem
 
 /// `reprise logs RUN [STEP[@HOST]]`
@@ -73,7 +74,8 @@ struct LogsCommand: Command {
       tasks[key].map { LogSource(task: $0.id, attempt: $0.attempt, stream: stream) }
     }
     var gaps = OutputGaps()
-    var isSilent = task == nil && !json
+    // The streams of a named task are its own, unless a person reads them.
+    var isSilent = !json && (task == nil || Terminal.isTerminal(.error))
     var sequence = 0
     while Output.standard.isOpen {
       // Check this before reading events, so that the owner's last events are not missed.
@@ -84,8 +86,8 @@ struct LogsCommand: Command {
         switch stored.fact.event {
         case .attemptStarted(let id, let attempt): tasks[attempt.key] = (id, attempt)
         case .outputReceived(let key, let stream, let generation, let offset, let length):
-          isSilent = false
           guard let source = source(key, stream), isWanted(source.task) else { continue }
+          isSilent = false
           gaps.close(key, stream) { writer.skip($0, $1, of: source) }
           var position = OutputPosition(generation: generation, offset: offset)
           while position.offset < offset + length, Output.standard.isOpen {
@@ -97,8 +99,8 @@ struct LogsCommand: Command {
             position = last.end
           }
         case .outputSkipped(let key, let stream, _, _, let length, let reason):
-          isSilent = false
           guard let source = source(key, stream), isWanted(source.task) else { continue }
+          isSilent = false
           gaps.add(length, reason, key, stream) { writer.skip($0, $1, of: source) }
         case .exchangeEnded(let key, _, _):
           for source in OutputStream.allCases.compactMap({ source(key, $0) }) {
@@ -112,7 +114,7 @@ struct LogsCommand: Command {
         guard isDriven else {
           if isSilent {
             Output.error.write(
-              "No action of run \(run) has printed anything. What checks print is not kept.\n")
+              "No action of \(task.map(Printable.text) ?? "run \(run)") has printed anything. What checks print is not kept.\n")
           }
           return gaps.closeAll { key, stream, length, reason in
             if let source = source(key, stream) { writer.skip(length, reason, of: source) }

@@ -79,7 +79,7 @@ extension ResumeCommand {
     if review.isSettled, manner.isAttended {
       let question =
         isChoice
-        ? "Continue with the edited runbook, without a rewind?"
+        ? "Continue with the edited runbook, and undo nothing?"
         : review.rewind == nil || review.offer.isAutomatic
           ? "Continue with the edited runbook?" : "Rewind?"
       if Terminal.isYes(to: question, on: manner.output) { return nil }

@@ -235,9 +235,13 @@ struct ResumeCommand: Command {
     }
     guard try await session.admit(agrees: { agrees(despite: $0, to: summary.id, manner) }) else { return .stopped }
     let earlier = await EarlierRuns.of(summary.identity, in: store, but: summary.id)
-    return try await WatchedRun(
+    let before: RunState = session.before
+    let status: ExitStatus = try await WatchedRun(
       session: session, expected: earlier.lengths, introduction: introduction(session.opening)
     ).drive(manner)
+    // Whoever has edited the runbook to fix the failure has just seen the old code fail again.
+    if status == .failed, !json { mentionEdits(of: before, changedFiles: [], manner) }
+    return status
   }
 
   /// The process that drives a run can be told to leave hosts behind, but takes no other option.

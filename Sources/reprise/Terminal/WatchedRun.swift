@@ -160,7 +160,7 @@ import Synchronization
     let doubts = state.doubts
     guard doubts.allSatisfy({ $0.doubt == .changed }) else { return nil }
     let answer = Terminal.answer(
-      to: "Decide now? b: restore the backup, l: leave it, Enter: later ", on: manner.output)
+      to: "Decide now? b: put back what was there, l: leave it, Enter: later ", on: manner.output)
     guard answer == "b" || answer == "l" else { return nil }
     let names = doubts.map { doubt in
       var name = TaskName(doubt.task.step)

@@ -16,6 +16,7 @@ struct PrintedScreen: Sendable {
   /// The headings under which closing lines name what may differ.
   private static let headings = [
     "From before the correction", "Perhaps left half done", "Still there after", "Not undone,",
+    "Ran again after the correction",
     "Not undone:", "Accepted as done", "Undone across two versions",
   ]
 
