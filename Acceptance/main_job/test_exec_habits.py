@@ -96,6 +96,8 @@ def test_a_loop_keeps_its_lines(desk, hosts, program, loop, warns):
         "echo new | { EXEC a -- sh -c 'cat > conf'; exit; }",
         "echo new | { EXEC a 'cat | tee conf'; exit; }",
         "echo new | { EXEC a 'base64 -d > conf'; exit; }",
+        "echo new | { EXEC a 'sh -c cat > conf'; exit; }",
+        "echo new | { EXEC a timeout 5 tee conf; exit; }",
         "echo new | { EXEC a install /dev/stdin conf; exit; }",
     ],
 )
@@ -115,6 +117,7 @@ def test_no_file_is_emptied_for_lack_of_input(desk, hosts, script):
         "psql --version; psql -V; echo new >conf",
         "false && psql '--command=select 1'; echo new >conf",
         "false && mysql '-eshow status'; echo new >conf",
+        "case x in sh) ;; bash) ;; esac; echo new >conf",
         "d=/var/lib/mysql; echo new >conf",
         "R=; ls -d ${R}/bin/sh; echo new >conf",
         "echo $(date) tee x; cat /dev/null 2>&1; echo new >conf",

@@ -112,3 +112,9 @@ def test_check_warns_once_about_an_inventory_that_runbooks_share(desk):
         desk.write(name, 'inventory "hosts.ini"\nhosts db is "db-1"\nstep s on db { check `true` }')
     text = desk.reprise("check")
     assert text.count("warning[") <= 1 and "two.runbook: no errors" in text
+
+
+def test_a_resume_that_has_rolled_back_offers_no_edit_at_its_end(desk):
+    steps = 'on failure rollback step a { confirm "Go?" } step s { run `%s` rollback `true` }'
+    screen(desk, steps % "false", status=75)
+    assert screen(desk, steps % "true", "resume", "--yes", status=1).count(" --adopt") == 1

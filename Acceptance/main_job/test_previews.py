@@ -91,8 +91,8 @@ def test_what_is_missing_now_although_an_earlier_step_may_create_it(desk, step, 
 @pytest.mark.parametrize(
     ("action", "found"),
     [
-        ('stash "~/nignx/default"', "nothing matches ~/nignx/default"),
-        ('stash "~/app/conf" "~/app/*.old"', "nothing matches ~/app/*.old"),
+        ('stash "~/nignx/default"', "~/nignx/default matches nothing"),
+        ('stash "~/app/conf" "~/app/*.old"', "~/app/*.old matches nothing"),
         ('stash "/etc/ssh"', "only single files"),
         ('download "~/typo" to "$host"', "/typo is not a file"),
         ('stash "~/app/conf"', None),

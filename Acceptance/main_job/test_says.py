@@ -1,6 +1,10 @@
 """`says` reads standard output, and never passes over its text on standard error in silence."""
 
+import sys
+
 import pytest
+from peers import reserved_port
+from served import eventually, is_listening
 
 TOOL = "echo other; echo version 1.22 >&2"
 
@@ -42,15 +46,34 @@ def test_other_text_on_standard_error_changes_nothing(desk):
     desk.run()
 
 
-@pytest.mark.parametrize("redirection", ["", "2>&1"])
-def test_not_never_holds_while_a_failing_command_prints_the_text(desk, redirection):
-    tool = f"{{ echo test failed >&2; exit 1; }} {redirection}"
-    step = 'step s { require not `%s` says "%s" run `touch ran` rollback `true` }'
-    desk.write("work", step % (tool, "failed"))
+GUARDED = 'step s { require not %s says "%s" run `touch ran` rollback `true` }'
+FAILS = "`{ echo test failed >&2; exit 1; } %s`"
+
+
+def test_not_fails_if_a_failing_command_prints_the_text(desk):
+    desk.write("work", GUARDED % (FAILS % "2>&1", "failed"))
     desk.reprise("run", "work", status=1)
     assert not (desk.runbooks / "ran").exists()
-    desk.write("work", step % (tool, "warning"))
-    desk.run()
+
+
+@pytest.mark.parametrize(
+    ("redirection", "text", "warns"),
+    [("", "failed", True), ("2>/dev/null", "failed", False), ("", "other", False)],
+)
+def test_the_complaint_of_a_failing_command_stops_nothing(desk, redirection, text, warns):
+    desk.write("work", GUARDED % (FAILS % redirection, text))
+    assert ("add 2>&1" in desk.reprise("run", "work")) == warns
+    assert ("add 2>&1" in desk.reprise("show", "work")) == warns
+
+
+@pytest.mark.parametrize(("path", "text", "status"), [("a", "down", 1), ("typo", "status", 0)])
+def test_not_http_searches_only_the_body_of_a_good_answer(desk, path, text, status):
+    (desk.directory / "a").write_text("down")
+    port = reserved_port(desk.test)
+    desk.spawn(sys.executable, "-m", "http.server", "-b", "127.0.0.1", str(port))
+    eventually(lambda: is_listening(port))
+    desk.write("work", GUARDED % (f'http "http://127.0.0.1:{port}/{path}"', text))
+    desk.reprise("run", "work", status=status)
 
 
 def test_a_failing_command_says_nothing_whatever_it_prints(desk):

@@ -2,17 +2,22 @@
 package enum InputReaders {
   /// Words that may stand before a command's name.
   private static let leaders: Set<String> = [
-    "{", "!", "if", "then", "else", "do", "exec", "env", "sudo",
+    "{", "!", "if", "then", "else", "do", "exec", "env", "sudo", "timeout", "nice",
   ]
 
   /// Whether the script would run one of them on its own input. In doubt, it would not.
-  package static func occur(in script: String, depth: Int = 0) -> Bool {
+  package static func occur(in script: String) -> Bool {
+    occur(in: script, isKept: false, depth: 0)
+  }
+
+  /// - Parameter isKept: the script's output goes to a file or a pipe.
+  private static func occur(in script: String, isKept: Bool, depth: Int) -> Bool {
     let word =
-      /(?:'[^']*+'|"(?:[^"\\]|\\.)*+"|`[^`]*+`|\$\((?:[^()]|\([^()]*+\))*+\)|\\.|[^\s;&|()<>])++/
+      /(?:'[^']*+'|"(?:[^"\\]|\\.)*+"|`[^`]*+`|[$=]\((?:[^()]|\([^()]*+\))*+\)|\\.|[^\s;&|()<>])++/
     var rest: Substring = script[...]
-    var (command, writes, isFound): ([String], Bool, Bool) = ([], false, false)
+    var (command, writes, isFound, subshells): ([String], Bool, Bool, Int) = ([], isKept, false, 0)
     while let next = rest.first {
-      if next == "<" { return false }
+      if next == "<" || rest.hasPrefix(">(") { return false }
       if let redirection = rest.prefixMatch(of: /(\d?)>[>&|]?[ \t]*/) {
         writes = writes || redirection.1 != "2"
         rest = rest[redirection.range.upperBound...]
@@ -26,8 +31,12 @@ package enum InputReaders {
       } else {
         rest = rest.dropFirst(next == "|" ? 2 : 1)
         guard next.isNewline || !next.isWhitespace else { continue }
-        isFound = isFound || reads(command, writes: writes, depth: depth)
-        (command, writes) = ([], false)
+        let isCasePattern: Bool = next == ")" && subshells == 0
+        if !isCasePattern {
+          subshells += next == "(" ? 1 : next == ")" ? -1 : 0
+          isFound = isFound || reads(command, writes: writes, depth: depth)
+        }
+        (command, writes) = ([], isKept)
       }
     }
     return isFound || reads(command, writes: writes, depth: depth)
@@ -35,14 +44,15 @@ package enum InputReaders {
 
   private static func reads(_ command: [String], writes: Bool, depth: Int) -> Bool {
     var words: ArraySlice<String> = command[...]
-    while let first = words.first, leaders.contains(first) || first.contains(/^(?:\w+=|-)/) {
+    while let first = words.first, leaders.contains(first) || first.contains(/^(?:\w+=|-|\d)/) {
       words = words.dropFirst(["-u", "-g"].contains(first) ? 2 : 1)
     }
     guard let program = words.popFirst()?.split(separator: "/").last else { return false }
     let hasOperand: Bool = words.contains { !$0.hasPrefix("-") }
     switch program {
     case "tee": return hasOperand
-    case "cat", "base64": return writes && !hasOperand || words.contains("/dev/stdin")
+    case "cat", "base64", "gunzip", "zcat":
+      return writes && !hasOperand || words.contains("/dev/stdin")
     case "cp", "install": return words.contains("/dev/stdin")
     case "dd": return hasOperand && !words.contains { $0.hasPrefix("if=") }
     case "chpasswd": return !words.contains { ["-h", "--help"].contains($0) }
@@ -52,7 +62,7 @@ package enum InputReaders {
       words = words.drop { $0.wholeMatch(of: /-[esux]+/) != nil }
       guard let option = words.popFirst() else { return true }
       return depth < 4 && option.wholeMatch(of: /-[elux]*c/) != nil
-        && occur(in: words.first ?? "", depth: depth + 1)
+        && occur(in: words.first ?? "", isKept: writes, depth: depth + 1)
     default: return false
     }
   }

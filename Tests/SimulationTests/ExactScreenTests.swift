@@ -93,7 +93,7 @@ struct ExactScreenTests {
   }
 
   @Test(arguments: [
-    (1, "✓ done on db1 and db2; not started on db4\n"), (2, "✓ the other 3 hosts\n"),
+    (1, "✓ one done on db1 and db2; not started on db4\n"), (2, "✓ the other 3 hosts\n"),
   ])
   func theOtherHostsAreCountedOverAllBatches(size: Int, expected: String) async throws {
     let text = try await Screen(

@@ -368,6 +368,10 @@ reprise_stash_one() {
     if [ -e "$place/$number.from" ]; then has_moved=yes; else reprise_note_nothing "$line"; fi
     return
   fi
+  reprise_nearest "$place"
+  if [ ! -w "$nearest" ]; then
+    reprise_refuse "$(id -un) can't write to $nearest for the stash; set a destination with: to \"DIR\""
+  fi
   has_moved=yes
   reprise_find_kept "$line"
   rm -f -- "$_kept/nothing"
@@ -434,7 +438,7 @@ reprise_foresee_one() {
   own_state=
   reprise_lots "$origin" "$pattern" ''
   if [ "$moved" -gt 0 ]; then return 0; fi
-  echo "nothing matches $line" >&2
+  echo "$line matches nothing that $(id -un) can see" >&2
   exit 66
 }
 

@@ -1115,7 +1115,8 @@ _judge() {
     [ "$_mark" != - ] || _reason="its output was lost: $(_why)"
     _measure "$_printed"
     [ "$_output_size" -le 1048576 ] || _reason='`says` searches only the first MiB of its output'
-    if [ ! "$_reason" ] && _has_text "$_complained" "$1"; then
+    # After status 1, that stream has the tool's complaint, which often repeats a name.
+    if [ "$_reason$_code" = 0 ] && _has_text "$_complained" "$1"; then
       _reason='the text is on standard error: add 2>&1'
       # A no must not let an action run, or a guard pass.
       case $2 in [rc]0) return ;; esac

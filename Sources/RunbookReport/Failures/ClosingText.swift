@@ -58,14 +58,14 @@ package struct ClosingText {
   package var linesForObserver: [Line] {
     guard situation.status == .ended(.succeeded) else { return status }
     return results + StillChangedText(changed: situation.stillChanged, state: state).remainders
-      + leftBehind.lines + LockText(state).lines + copied
+      + UnsearchedText(state: state).lines + leftBehind.lines + LockText(state).lines + copied
   }
 
   private func lines(ended outcome: RunOutcome) -> [Line] {
     if let record = state.description?.notStarted { return [Line("Nothing was started: " + record.reason)] }
     // A closed run names its unfinished actions with their hosts.
-    return (outcome == .closed ? leftBehind.survivors + leftBehind.hosts : leftBehind.lines) + lines(of: outcome)
-      + LockText(state).lines + copied
+    return (outcome == .closed ? leftBehind.survivors + leftBehind.hosts : leftBehind.lines)
+      + UnsearchedText(state: state).lines + lines(of: outcome) + LockText(state).lines + copied
   }
 
   private var copied: [Line] {
@@ -81,7 +81,7 @@ package struct ClosingText {
   private func lines(of outcome: RunOutcome) -> [Line] {
     switch outcome {
     case .succeeded:
-      return results + notUndone + StillChangedText(changed: situation.stillChanged, state: state).afterSuccess + [success.asProse]
+      return results + notUndone + StillChangedText(changed: situation.stillChanged, state: state).afterSuccess + [success]
     case .failed where situation.failures.isVerdict && !state.isRollbackHalted:
       return failures + notUndone + owed + noReturn + alternatives + last("ended", ". To look again:  ")
     case .failed where situation.failures.adviseNewRun && !state.isRollbackHalted:
@@ -369,7 +369,8 @@ package struct ClosingText {
     var line = Line()
     if good > 0 {
       line.append(ShownState.done.glyph)
-      let named: String = " done on " + Words.list(state.remainingHosts.filter(done.contains), most: 4)
+      let hosts: String = Words.list(state.remainingHosts.filter(done.contains), most: 4)
+      let named: String = " \(Words.list(steps.sorted(), most: 3)) done on \(hosts)"
       line.append(!isAll ? named : good == 1 ? " the other host" : " the other \(good) hosts")
       let rest: [String] = members.withoutRepeats.filter { !others.contains($0) && !failedHosts.contains($0) }
       if !rest.isEmpty { line.append("; not started on " + Words.list(rest, most: 4)) }

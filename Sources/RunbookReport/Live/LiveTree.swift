@@ -102,7 +102,8 @@ struct LiveTree {
   private func keepsChanges(_ id: Int) -> Bool {
     state.index[id].children.contains(where: keepsChanges)
       || picture.nodes[id].tasks.contains {
-        state.shown($0) == .done && $0.isTouched && state.index.step($0.id.step)?.changesHost == true
+        $0.hasRemainder
+          || state.shown($0) == .done && $0.isTouched && state.index.step($0.id.step)?.changesHost == true
       }
   }
 

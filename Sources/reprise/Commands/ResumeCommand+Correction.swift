@@ -137,7 +137,7 @@ extension ResumeCommand {
     return command
   }
 
-  @MainActor private func isEdited(_ state: RunState) -> Bool {
+  @MainActor func isEdited(_ state: RunState) -> Bool {
     let read = try? EditedRunbook.of(
       state, inputs: given.values(for: state.plan.inputs), inventory: given.inventory,
       runsAnsible: false)

@@ -240,7 +240,11 @@ struct ResumeCommand: Command {
       session: session, expected: earlier.lengths, introduction: introduction(session.opening)
     ).drive(manner)
     // Whoever has edited the runbook to fix the failure has just seen the old code fail again.
-    if status == .failed, !json { mentionEdits(of: before, changedFiles: [], manner) }
+    if status == .failed, !json, isEdited(before), let after = try? await store.state(of: summary.id),
+      after.outcome == .failed, !after.isDeadEnd
+    {
+      mentionEdits(of: before, changedFiles: [], manner)
+    }
     return status
   }
 
