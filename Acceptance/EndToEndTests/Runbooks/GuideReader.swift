@@ -142,6 +142,9 @@ final class GuideReader {
 private struct ShownText {
   private let expression: NSRegularExpression?
   private var unknown: [String] = []
+  /// Ends a line on which the next word would not fit. Where a sentence wraps depends on the durations in it.
+  private static let full = "\u{2028}"
+  private static let end = "[\n\(full)]"
 
   /// Times, durations, fingerprints and the ids of runs and processes are other ones each time.
   init(_ lines: [String], _ names: [String: String]) {
@@ -157,7 +160,7 @@ private struct ShownText {
     var pattern = ""
     for line in lines {
       guard line != "…" else {
-        pattern += "(?:.*\n)*"
+        pattern += "(?:.*\(Self.end))*"
         continue
       }
       var rest = line[...]
@@ -180,17 +183,22 @@ private struct ShownText {
             unknown.append(id)
           }
         } else {
-          pattern += match.any == nil ? " +" : ".*"
+          pattern += match.any == nil ? "(?: +|\(Self.full))" : ".*"
         }
       }
-      pattern += NSRegularExpression.escapedPattern(for: String(rest)) + "\n"
+      pattern += NSRegularExpression.escapedPattern(for: String(rest)) + Self.end
     }
     expression = try? NSRegularExpression(pattern: "^" + pattern + "$")
   }
 
   /// What the ids of the page are in `lines`; nil where these are not what the page shows.
   func names(in lines: ArraySlice<String>) -> [String: String]? {
-    let text = lines.filter { !$0.isEmpty }.map { $0 + "\n" }.joined()
+    let lines = lines.filter { !$0.isEmpty }
+    let text = zip(lines, lines.dropFirst() + [""]).map { line, next in
+      let word = next.prefix { $0 != " " }
+      let isFull = !word.isEmpty && line.count <= 80 && line.count + 1 + word.count > 80
+      return line + (isFull ? Self.full : "\n")
+    }.joined()
     let all = NSRange(text.startIndex..., in: text)
     guard let match = expression?.firstMatch(in: text, range: all), match.range == all else {
       return nil
