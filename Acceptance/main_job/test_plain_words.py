@@ -111,7 +111,7 @@ def test_check_warns_once_about_an_inventory_that_runbooks_share(desk):
     for name in ("one", "two"):
         desk.write(name, 'inventory "hosts.ini"\nhosts db is "db-1"\nstep s on db { check `true` }')
     text = desk.reprise("check")
-    assert text.count("warning[") <= 1 and "two.runbook: no errors" in text
+    assert text.count("warning[") == 1 and "two.runbook: no errors" in text
 
 
 def test_a_resume_that_has_rolled_back_offers_no_edit_at_its_end(desk):

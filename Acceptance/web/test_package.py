@@ -6,7 +6,7 @@ import subprocess
 import pytest
 from served import HERE, REPRISE, ROOT, ServedTest
 
-PREVIOUS_RELEASE = "f26babda"
+PREVIOUS_RELEASE = "febda717"
 
 
 def previous_package():
