@@ -14,7 +14,7 @@ package enum InputReaders {
   private static func occur(in script: String, isKept: Bool, depth: Int) -> Bool {
     let word =
       /(?:'[^']*+'|"(?:[^"\\]|\\.)*+"|`[^`]*+`|[$=]\((?:[^()]|\([^()]*+\))*+\)|\\.|[^\s;&|()<>])++/
-    var rest: Substring = script[...]
+    var rest: Substring = script.replacing("\\\n", with: "")[...]
     var (command, writes, isFound, subshells): ([String], Bool, Bool, Int) = ([], isKept, false, 0)
     while let next = rest.first {
       if next == "<" || rest.hasPrefix(">(") { return false }
@@ -45,7 +45,7 @@ package enum InputReaders {
   private static func reads(_ command: [String], writes: Bool, depth: Int) -> Bool {
     var words: ArraySlice<String> = command[...]
     while let first = words.first, leaders.contains(first) || first.contains(/^(?:\w+=|-|\d)/) {
-      words = words.dropFirst(["-u", "-g"].contains(first) ? 2 : 1)
+      words = words.dropFirst(first.wholeMatch(of: /-[a-zA-Z]*[ug]/) == nil ? 1 : 2)
     }
     guard let program = words.popFirst()?.split(separator: "/").last else { return false }
     let hasOperand: Bool = words.contains { !$0.hasPrefix("-") }
