@@ -174,3 +174,31 @@ def test_a_stored_run_with_parents(desk):
     assert modes(desk.directory) == [0o750] * 2
     desk.reprise("rollback", "work", "--yes")
     assert not (desk.directory / "a").exists()
+
+
+@pytest.mark.skipif(not HAS_NAMESPACES, reason="needs user namespaces")
+@pytest.mark.parametrize(
+    ("path", "advice"),
+    [("closed/conf", 'as "root"'), ("home/conf", '"~/conf"'), ("open/conf", 'to "DIR"')],
+)
+def test_a_stash_that_lacks_permission_gets_the_advice_that_helps(desk, path, advice):
+    top = desk.directory / "top"
+    (top / path).parent.mkdir(parents=True)
+    (top / path).write_text("kept")
+    for directory in (top, *top.glob("closed")):
+        directory.chmod(0o555)
+        desk.test.addCleanup(directory.chmod, 0o755)
+    desk.write("work", f'step s {{ stash "{top / path}" }}')
+    home = top / "home" if "home" in path else desk.directory
+    for command in ("plan", "run"):
+        # Root, too, obeys permissions in there.
+        done = subprocess.run(
+            ["unshare", "--map-user=nobody", REPRISE, command, "work"],
+            cwd=desk.directory,
+            env=desk.environment | {"HOME": str(home)},
+            capture_output=True,
+            text=True,
+            timeout=120,
+        )
+        assert advice in " ".join(done.stdout.split()), done
+    assert (top / path).read_text() == "kept"

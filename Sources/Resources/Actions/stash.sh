@@ -349,6 +349,22 @@ reprise_choose_number() {
   if [ "$spelled" != "${line%/*}" ] || [ -e "$place/$number-$_digest.from" ]; then number=$number-$_digest; fi
 }
 
+# Fails, and says what would help, if the user can't create the stash.
+reprise_may_create_stash() {
+  reprise_nearest "$place"
+  if [ -w "$nearest" ]; then return 0; fi
+  # shellcheck disable=SC3013 # every supported shell has -ef
+  if [ ! -w "$directory" ] && [ "$(id -u)" != 0 ]; then
+    advice='add to the step: as "root"'
+  elif [ -z "$reprise_to" ] && [ "$directory" -ef "${HOME-}" ]; then
+    advice="write the path as \"~/$pattern\""
+  else
+    advice='set a destination with: to "DIR"'
+  fi
+  echo "refused: $(id -un) can't write to $nearest for the stash; $advice" >&2
+  return 1
+}
+
 reprise_stash_one() {
   if [ ! -d "$origin" ]; then
     echo "$directory does not exist: nothing to move"
@@ -368,10 +384,7 @@ reprise_stash_one() {
     if [ -e "$place/$number.from" ]; then has_moved=yes; else reprise_note_nothing "$line"; fi
     return
   fi
-  reprise_nearest "$place"
-  if [ ! -w "$nearest" ]; then
-    reprise_refuse "$(id -un) can't write to $nearest for the stash; set a destination with: to \"DIR\""
-  fi
+  reprise_may_create_stash || exit 77
   has_moved=yes
   reprise_find_kept "$line"
   rm -f -- "$_kept/nothing"
@@ -437,9 +450,11 @@ reprise_stash() {
 reprise_foresee_one() {
   own_state=
   reprise_lots "$origin" "$pattern" ''
-  if [ "$moved" -gt 0 ]; then return 0; fi
-  echo "$line matches nothing that $(id -un) can see" >&2
-  exit 66
+  if [ "$moved" -eq 0 ]; then
+    echo "$line matches nothing that $(id -un) can see" >&2
+    exit 66
+  fi
+  reprise_may_create_stash || exit 64
 }
 
 reprise_foresee_stash() { reprise_each reprise_place reprise_foresee_one; }
