@@ -110,3 +110,16 @@ def test_what_a_stash_or_a_download_would_not_find(desk, action, found):
         assert found in row["found"] and row["found"] in desk.reprise("plan", "work", *desk.login)
     else:
         assert "found" not in row
+
+
+@pytest.mark.parametrize(
+    "action",
+    ['stash "~/app/$name"', 'stash "$place/conf"', 'download "$place" to "$host"'],
+)
+def test_a_path_that_is_not_known_yet_is_not_called_missing(desk, action):
+    desk.add_hosts("db-1")
+    outputs = "output name from `echo conf` output place from `pwd`"
+    desk.write_steps(
+        f"step first on db {{ run `true` rollback `true` {outputs} }} step s on db {{ {action} }}"
+    )
+    assert "found" not in desk.json("plan", "work", *desk.login)[-1]

@@ -48,11 +48,12 @@ def test_other_text_on_standard_error_changes_nothing(desk):
 
 GUARDED = 'step s { require not %s says "%s" run `touch ran` rollback `true` }'
 FAILS = "`{ echo test failed >&2; exit 1; } %s`"
+SEARCH = "2>&1 || test $? = 1"
 
 
 def test_not_fails_if_a_failing_command_prints_the_text(desk):
     desk.write("work", GUARDED % (FAILS % "2>&1", "failed"))
-    desk.reprise("run", "work", status=1)
+    assert "searched all the same" in desk.reprise("run", "work", status=1)
     assert not (desk.runbooks / "ran").exists()
 
 
@@ -62,8 +63,34 @@ def test_not_fails_if_a_failing_command_prints_the_text(desk):
 )
 def test_the_complaint_of_a_failing_command_stops_nothing(desk, redirection, text, warns):
     desk.write("work", GUARDED % (FAILS % redirection, text))
-    assert ("add 2>&1" in desk.reprise("run", "work")) == warns
-    assert ("add 2>&1" in desk.reprise("show", "work")) == warns
+    assert ("test failed" in desk.json("plan", "work")[0].get("found", "")) == warns
+    assert (SEARCH in desk.reprise("run", "work")) == warns
+    assert (SEARCH in desk.reprise("show", "work")) == warns
+
+
+def test_the_warning_comes_before_a_person_decides(desk):
+    desk.write("work", GUARDED % (FAILS % "", "failed") + ' step go { confirm "Reload?" }')
+    assert SEARCH in desk.reprise("run", "work", status=75)
+
+
+def test_the_warning_covers_a_complaint_that_is_too_long_to_keep(desk):
+    desk.write("work", GUARDED % ("`{ seq 3000; echo failed; exit 1; } >&2`", "failed"))
+    assert SEARCH in desk.reprise("run", "work")
+
+
+def test_the_warning_covers_the_check_of_a_rollback(desk):
+    undo = f'rollback {{ run `true` check not {FAILS % ""} says "failed" }}'
+    desk.write("work", f"step s {{ run `true` {undo} }}")
+    assert SEARCH not in desk.reprise("run", "work")
+    assert SEARCH in desk.reprise("rollback", "work", "--yes")
+
+
+@pytest.mark.parametrize(("ending", "acts"), [("", False), (SEARCH, True)])
+def test_unless_not_skips_after_a_failing_command_until_told_to_search(desk, ending, acts):
+    probe = f'`(echo package telnet is not installed; exit 1) {ending}` says "telnet"'
+    desk.write("work", f"step s {{ unless not {probe} run `touch ran` rollback `true` }}")
+    assert (SEARCH in desk.reprise("run", "work")) != acts
+    assert (desk.runbooks / "ran").exists() == acts
 
 
 @pytest.mark.parametrize(("path", "text", "status"), [("a", "down", 1), ("typo", "status", 0)])

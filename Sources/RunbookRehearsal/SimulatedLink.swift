@@ -257,7 +257,8 @@ final class SimulatedLink: HostLink {
     case 1: answer = .doesNotHold
     default: answer = .cannotTell
     }
-    if let says = probe.says, answer == .holds || answer == .doesNotHold && probe.isNegated {
+    let searchesFailures: Bool = probe.isNegated && probe.stage != .unless
+    if let says = probe.says, answer == .holds || answer == .doesNotHold && searchesFailures {
       answer = result.output.contains(says) ? .holds : .doesNotHold
     }
     if probe.isNegated {

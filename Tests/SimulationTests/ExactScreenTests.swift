@@ -102,6 +102,13 @@ struct ExactScreenTests {
     #expect(text.contains(expected), "\(text)")
   }
 
+  @Test func aHostThatAStepExcludesIsNotSaidToBePending() async throws {
+    let text = try await Screen(
+      #"step one on db where name != "db4" { run `fail` no rollback "a test" }"#
+    ).closing(.failed)
+    #expect(text.contains("✓ one done on db1 and db2\n"), "\(text)")
+  }
+
   @Test func aRunIsDoneOnTheHostsThatHadAStep() async throws {
     let text = try await Screen(#"step one on db where name == "db2" { check `look` }"#).closing(
       .succeeded)

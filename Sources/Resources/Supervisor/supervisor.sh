@@ -1106,8 +1106,8 @@ _judge() {
     _code=126
     return
   fi
-  # `not … says` must not hold for a command that prints the text and then exits with 1.
-  case $_code:${1:+$2} in 0:* | 1:?1) _answer=h ;; 1:*) _answer=d ;; esac
+  # `not … says` must not pass a guard or check if the text is printed before an exit with 1.
+  case $_code:${1:+$2} in 0:* | 1:[rc]1) _answer=h ;; 1:*) _answer=d ;; esac
   if [ "$1" ] && [ "$_answer" = h ]; then
     _has_text "$_printed" "$1" && return
     _answer=d

@@ -72,16 +72,19 @@ actor TaskProber {
       }
       for await (id, finding) in group { findings[id] = finding }
     }
-    return step.action?.kind.placeQuestion == nil
-      ? findings : await notingMissingPlaces(findings, state)
+    guard let action = step.action?.kind, action.placeQuestion != nil else { return findings }
+    return await notingMissingPlaces(findings, state) {
+      assumptions.values.reason(action.paths.flatMap(\.names), step.environment, on: $0.host) == nil
+    }
   }
 
   /// An earlier step may yet create a file or directory, but a mistyped path looks the same: so say what is missing now.
-  private func notingMissingPlaces(_ findings: [TaskID: Finding], _ state: RunState) async
-    -> [TaskID: Finding]
-  {
+  private func notingMissingPlaces(
+    _ findings: [TaskID: Finding], _ state: RunState, hasKnownPaths: (TaskID) -> Bool
+  ) async -> [TaskID: Finding] {
     await withTaskGroup(of: ForecastRow.self) { group in
-      for case .assumed(let row) in findings.values where row.change == nil {
+      for case .assumed(let row) in findings.values
+      where row.change == nil && hasKnownPaths(row.task) {
         switch row.verdict {
         case .unknown, .wouldRun: group.addTask { await self.notingMissingPlace(row, state) }
         default: break
@@ -150,6 +153,8 @@ actor TaskProber {
       builder.questions(for: id, key: "", localText: text, listing: source?.listing), for: id)
     if step.changesHost, reply.end.verdict == .complete {
       var row = ForecastRow(task: id, verdict: .wouldRun)
+      row.found = reply.answers.map { vault.redactor.redact(step.kept(of: $0)) }
+        .first { !$0.errorText.isEmpty && state.mayOverlookText($0, of: id) }
       if step.hasFile, let answer = reply.answers.last {
         let difference = FileDifference(
           redactor: vault.redactor, hasSecret: builder.writesSecret(id, step),

@@ -39,6 +39,8 @@ package protocol ActionKind: Sendable {
   /// A read-only script that runs no code of the runbook. It exits with 66 if a path that the action needs is missing
   /// now, and with 64 if the action would refuse one.
   var placeQuestion: ActionProgram? { get }
+  /// The paths on the host that `placeQuestion` looks at.
+  var paths: [Template] { get }
 
   /// Runs before a further attempt. Exits with 1 and names the files that it would replace, and that someone has
   /// changed since the last one.
@@ -53,6 +55,7 @@ extension ActionKind {
   var code: Code? { nil }
   var changesFiles: Bool { file != nil }
   var file: Template? { nil }
+  var paths: [Template] { file.map { [$0] } ?? templates }
   var transfer: FileTransfer? { nil }
   var localPath: Template? { transfer?.localPath }
   var retryGuard: ActionProgram? { nil }

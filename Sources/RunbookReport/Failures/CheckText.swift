@@ -101,6 +101,9 @@ struct CheckText {
       parts[0] += ": only 0 is yes, and only 1 is no"
     }
     if Self.hasFailedToSay(check, answer) { parts[0] += ": `says` needs 0" }
+    if case .code(_, .some) = check.subject, check.isNegated, answer.status == 1, answer.answer == .doesNotHold {
+      parts[0] += ", searched all the same"
+    }
     // The HTTP status was as expected, so the body decided.
     if case .http(_, _, .some) = check.subject, answer.status == 0 { parts = ["the body"] }
     if let duration = answer.duration { parts.append(DurationText.of(duration)) }

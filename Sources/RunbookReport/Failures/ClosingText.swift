@@ -194,7 +194,7 @@ package struct ClosingText {
   private func lines(stopped reason: StopReason) -> [Line] {
     switch reason {
     case .superseded, .queued, .copied: ending(reason)
-    default: leftBehind.lines + ending(reason)
+    default: leftBehind.lines + UnsearchedText(state: state).lines + ending(reason)
     }
   }
 
@@ -373,7 +373,9 @@ package struct ClosingText {
       let named: String = " \(Words.list(steps.sorted(), most: 3)) done on \(hosts)"
       line.append(!isAll ? named : good == 1 ? " the other host" : " the other \(good) hosts")
       let rest: [String] = members.withoutRepeats.filter { !others.contains($0) && !failedHosts.contains($0) }
-      if !rest.isEmpty { line.append("; not started on " + Words.list(rest, most: 4)) }
+      // A `where` may never select the rest.
+      let isForAll: Bool = steps.allSatisfy { state.index.step($0)?.condition == nil }
+      if isForAll, !rest.isEmpty { line.append("; not started on " + Words.list(rest, most: 4)) }
     }
     if !state.hasTouchedHosts {
       if good > 0 { line.append("; ") }
