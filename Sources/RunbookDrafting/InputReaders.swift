@@ -13,12 +13,15 @@ package enum InputReaders {
   /// - Parameter isKept: the script's output goes to a file or a pipe.
   private static func occur(in script: String, isKept: Bool, depth: Int) -> Bool {
     let word =
-      /(?:'[^']*+'|"(?:[^"\\]|\\.)*+"|`[^`]*+`|[$=]\((?:[^()]|\([^()]*+\))*+\)|\\.|[^\s;&|()<>])++/
-    var rest: Substring = script.replacing("\\\n", with: "")[...]
+      /(?:'[^']*+'|"(?:[^"\\]|\\.)*+"|`[^`]*+`|[$=]\((?:[^()]|\([^()]*+\))*+\)|\\.|[^\s;&|()<>\\])++/
+    var rest: Substring = script[...]
     var (command, writes, isFound, subshells): ([String], Bool, Bool, Int) = ([], isKept, false, 0)
     while let next = rest.first {
       if next == "<" || rest.hasPrefix(">(") { return false }
-      if let redirection = rest.prefixMatch(of: /(\d?)>[>&|]?[ \t]*/) {
+      if let skipped = rest.prefixMatch(of: /\\\n|#.*/) {
+        // A continued line, or a comment.
+        rest = rest[skipped.range.upperBound...]
+      } else if let redirection = rest.prefixMatch(of: /(\d?)>[>&|]?[ \t]*/) {
         writes = writes || redirection.1 != "2"
         rest = rest[redirection.range.upperBound...]
         rest = rest.dropFirst(rest.prefixMatch(of: word)?.count ?? 0)
@@ -45,7 +48,7 @@ package enum InputReaders {
   private static func reads(_ command: [String], writes: Bool, depth: Int) -> Bool {
     var words: ArraySlice<String> = command[...]
     while let first = words.first, leaders.contains(first) || first.contains(/^(?:\w+=|-|\d)/) {
-      words = words.dropFirst(first.wholeMatch(of: /-[a-zA-Z]*[ug]/) == nil ? 1 : 2)
+      words = words.dropFirst(first.wholeMatch(of: /-[^ug-]*[ug]/) == nil ? 1 : 2)
     }
     guard let program = words.popFirst()?.split(separator: "/").last else { return false }
     let hasOperand: Bool = words.contains { !$0.hasPrefix("-") }
