@@ -1111,7 +1111,7 @@ _judge() {
   if [ "$1" ] && [ "$_answer" = h ]; then
     _has_text "$_printed" "$1" && return
     _answer=d
-    [ "$_text" ] || _reason='its output could not be read'
+    [ "$_text" ] || _reason='its output is unreadable'
     [ "$_mark" != - ] || _reason="its output was lost: $(_why)"
     _measure "$_printed"
     [ "$_output_size" -le 1048576 ] || _reason='`says` searches only the first MiB of its output'
