@@ -53,6 +53,13 @@ def test_a_secret_far_from_the_change_hides_what_is_removed(desk, secret, count)
     assert difference.splitlines()[1:] == ["-***"] * count + [" # comment"] * 3
 
 
+def test_a_failing_guard_does_not_show_the_secret_of_another_step(desk):
+    desk.environment["WORD"] = SECRET
+    (desk.runbooks / "conf").write_text(f"bad line: {SECRET}")
+    desk.write("work", "step s { require `cat conf; exit 1` }\n" + LOGIN)
+    assert desk.json("plan", "work", status=1)[0]["found"] == "bad line: " + "*" * len(SECRET)
+
+
 def test_an_encoded_secret_that_is_longer_than_the_context_is_masked(desk):
     secret = "".join(str(n * n) for n in range(900))
     encoded = textwrap.fill(base64.b64encode(secret.encode()).decode(), 64)

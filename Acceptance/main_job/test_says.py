@@ -63,9 +63,15 @@ def test_not_fails_if_a_failing_command_prints_the_text(desk):
 )
 def test_the_complaint_of_a_failing_command_stops_nothing(desk, redirection, text, warns):
     desk.write("work", GUARDED % (FAILS % redirection, text))
-    assert ("test failed" in desk.json("plan", "work")[0].get("found", "")) == warns
+    assert (SEARCH in desk.reprise("plan", "work")) == warns
     assert (SEARCH in desk.reprise("run", "work")) == warns
     assert (SEARCH in desk.reprise("show", "work")) == warns
+
+
+@pytest.mark.parametrize("step", ["check not %s", "unless not %s run `true` rollback `true`"])
+def test_plan_warns_about_a_step_that_would_not_act(desk, step):
+    desk.write("work", "step s { %s }" % (step % f'{FAILS % ""} says "failed"'))
+    assert SEARCH in desk.reprise("plan", "work")
 
 
 def test_the_warning_comes_before_a_person_decides(desk):

@@ -22,10 +22,13 @@ actor TaskProber {
   private let files: (any LocalFiles)?
   private var vault: SecretVault
   private var uploads: [String: UploadSource] = [:]
-  /// The names of the declared secrets that can't be read, and so can't be masked. Nil until a diff needs to know.
-  private var unreadable: [String]?
+  /// The names of the declared secrets that can't be read, and so can't be masked. Empty until all have been tried.
+  private var unreadable: [String] = []
   private var replies: [Question: HostInquiry.Reply] = [:]
   private var exchangeCount: Int = 0
+  private var readingOfAllSecrets: Task<Void, Never>?
+  /// The tasks with a `not … says` that held despite its text.
+  private(set) var mayOverlookText: Set<TaskID> = []
 
   init(hosts: ForecastHosts, vault: SecretVault, files: (any LocalFiles)?) {
     self.hosts = hosts
@@ -128,16 +131,19 @@ actor TaskProber {
     }
   }
 
-  /// A file may contain any of them, whether or not its step mentions it.
+  /// A file or a failing probe may show any of them, whether or not its step mentions it.
   private func readAllSecrets(_ secrets: [SecretDeclaration]) async {
-    guard unreadable == nil else { return }
-    unreadable = []
+    readingOfAllSecrets = readingOfAllSecrets ?? Task { await read(secrets) }
+    await readingOfAllSecrets?.value
+  }
+
+  private func read(_ secrets: [SecretDeclaration]) async {
     for secret in secrets where vault.value(of: secret.id) == nil {
       let reading = vault
       if let value = try? await reading.read([secret.id]) {
         vault.keep(value)
       } else if secret.name != SecretDeclaration.sudoPassword {
-        unreadable?.append(secret.name)
+        unreadable.append(secret.name)
       }
     }
   }
@@ -151,14 +157,15 @@ actor TaskProber {
     let text = source?.listing == nil ? await uploadedText(path, size: source?.digest.size) : nil
     var reply = try await ask(
       builder.questions(for: id, key: "", localText: text, listing: source?.listing), for: id)
+    if reply.answers.contains(where: { state.mayOverlookText($0, of: id) }) {
+      mayOverlookText.insert(id)
+    }
     if step.changesHost, reply.end.verdict == .complete {
       var row = ForecastRow(task: id, verdict: .wouldRun)
-      row.found = reply.answers.map { vault.redactor.redact(step.kept(of: $0)) }
-        .first { !$0.errorText.isEmpty && state.mayOverlookText($0, of: id) }
       if step.hasFile, let answer = reply.answers.last {
         let difference = FileDifference(
           redactor: vault.redactor, hasSecret: builder.writesSecret(id, step),
-          unreadable: unreadable ?? [])
+          unreadable: unreadable)
         if let path, let listing = source?.listing {
           row.change = try await change(of: listing, in: path, answer, difference, id, builder)
         } else if !step.hasDirectory {
@@ -187,6 +194,9 @@ actor TaskProber {
     {
       let result = try await ask(checks, for: id, isForOutputs: true)
       reply = .init(end: result.end, answers: reply.answers + result.answers)
+    }
+    if ![.complete, .satisfied].contains(reply.end.verdict) {
+      await readAllSecrets(state.plan.secrets)
     }
     return .observed(events(of: reply, id, step, state))
   }

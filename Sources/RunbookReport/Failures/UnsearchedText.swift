@@ -4,6 +4,17 @@ import RunbookCore
 struct UnsearchedText {
   let state: RunState
 
+  static let inForecast: [Line] =
+    Detail.found.lines([
+      "a `not … says` holds, but its command fails", "and may have printed the text",
+    ])
+    + advice
+
+  private static let advice: [Line] = Detail.toDo.lines([
+    "to search all its output, add  2>&1 || test $? = 1",
+    "if you expect the command to fail, drop `says`",
+  ])
+
   var lines: [Line] {
     let steps: Set<StepPath> = Set(
       state.index.steps.filter {
@@ -20,11 +31,7 @@ struct UnsearchedText {
       Line(
         "A `not … says` held, but its command failed and may have printed the text:", .attention),
       Line("    " + Words.list(places, most: 4), .strong),
-    ]
-      + Detail.toDo.lines([
-        "to search all its output, add  2>&1 || test $? = 1",
-        "if the exit status is enough, drop `says`",
-      ])
+    ] + Self.advice
   }
 
   private func overlooks(_ task: TaskState) -> Bool {

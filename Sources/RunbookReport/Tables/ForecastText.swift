@@ -142,6 +142,7 @@ package struct ForecastText {
     if isAway(one), isAway(other) { return true }
     return one.verdict == other.verdict && one.change == other.change && said(one) == said(other)
       && remedy(one) == remedy(other) && one.knownOutputs == other.knownOutputs
+      && one.mayOverlookText == other.mayOverlookText
   }
 
   private func isAway(_ row: ForecastRow) -> Bool {
@@ -184,6 +185,7 @@ package struct ForecastText {
     var lines: [Line] = []
     if let said = said(row) { lines.append(Detail.found.line(said)) }
     if let remedy = remedy(row) { lines.append(Detail.toDo.line(remedy)) }
+    if row.mayOverlookText { lines += UnsearchedText.inForecast }
     return lines
   }
 
