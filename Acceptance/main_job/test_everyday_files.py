@@ -179,13 +179,20 @@ def test_a_stored_run_with_parents(desk):
 @pytest.mark.skipif(not HAS_NAMESPACES, reason="needs user namespaces")
 @pytest.mark.parametrize(
     ("path", "advice"),
-    [("closed/conf", 'as "root"'), ("home/conf", '"~/conf"'), ("open/conf", 'to "DIR"')],
+    [
+        ("closed/conf", 'as "root"'),
+        ("open/closed/conf", 'as "root"'),
+        ("home/conf", '"~/conf"'),
+        ("home/*", 'to "DIR"'),
+        ("open/conf", 'to "DIR"'),
+    ],
 )
 def test_a_stash_that_lacks_permission_gets_the_advice_that_helps(desk, path, advice):
     top = desk.directory / "top"
-    (top / path).parent.mkdir(parents=True)
-    (top / path).write_text("kept")
-    for directory in (top, *top.glob("closed")):
+    file = (top / path).with_name("conf")
+    file.parent.mkdir(parents=True)
+    file.write_text("kept")
+    for directory in (top, *top.glob("**/closed")):
         directory.chmod(0o555)
         desk.test.addCleanup(directory.chmod, 0o755)
     desk.write("work", f'step s {{ stash "{top / path}" }}')
@@ -201,4 +208,25 @@ def test_a_stash_that_lacks_permission_gets_the_advice_that_helps(desk, path, ad
             timeout=120,
         )
         assert advice in " ".join(done.stdout.split()), done
-    assert (top / path).read_text() == "kept"
+    assert file.read_text() == "kept"
+
+
+@pytest.mark.parametrize(
+    ("pattern", "to", "is_moved"),
+    [
+        ("~/old", "~/backup", True),
+        ("~/old", "~/.old", True),
+        ("~/o*", "~/backup/old", True),
+        ("~/o*", "~/others/backup", False),
+        ("~/?ld", "~/.old", False),
+    ],
+)
+def test_a_stash_may_go_wherever_its_pattern_does_not_match(desk, pattern, to, is_moved):
+    file = desk.directory / "old"
+    file.write_text("kept")
+    desk.write("work", f'step s {{ stash "{pattern}" to "{to}" }}')
+    said = desk.reprise("run", "work", status=0 if is_moved else 1)
+    assert ("refused" in said) == file.exists() != is_moved
+    assert bool(list((desk.directory / to[2:]).glob("*/*/old"))) == is_moved
+    desk.reprise("rollback", "work", "--yes")
+    assert file.read_text() == "kept"

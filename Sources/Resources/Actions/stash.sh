@@ -119,17 +119,28 @@ reprise_place() {
   case $kind in
     /home/ | /root/ | /opt/ | /srv/ | /var/lib/ | /var/tmp/ | /tmp/ | /mnt/ | /media/)
       # Allow specific entries here, such as a service's directory, but not a pattern for everything.
-      case $pattern in
-        '['* | *[!.?*]*) ;;
-        *) pattern='[' ;;
-      esac
-      case $pattern in
-        '['*)
-          echo "refused: $1 matches the entire system directory $directory" >&2
-          exit 64
-          ;;
-      esac
+      if reprise_is_catch_all; then
+        echo "refused: $1 matches the entire system directory $directory" >&2
+        exit 64
+      fi
       ;;
+  esac
+}
+
+reprise_is_catch_all() {
+  case $pattern in
+    '['*) ;;
+    *[!.?*]*) return 1 ;;
+  esac
+}
+
+# Whether the pattern matches the name $1, as in reprise_lots.
+reprise_matches() {
+  # shellcheck disable=SC2254 # it is a pattern
+  case $1 in
+    $pattern) ;;
+    .$pattern) case $pattern in [!'*?[']*) return 1 ;; esac ;;
+    *) return 1 ;;
   esac
 }
 
@@ -158,10 +169,14 @@ reprise_check() {
   [ -z "$is_inside" ] || return 0
   here=$(reprise_device "$directory")
   there=$(reprise_device "$place")
-  case $place/ in
+  case $place in
     "$directory"/*)
-      echo "refused: the stash $place would be inside $directory" >&2
-      exit 64
+      holder=${place#"$directory"/}
+      if reprise_matches "${holder%%/*}"; then
+        echo "refused: $line would move its own destination; choose one outside $directory" >&2
+        exit 64
+      fi
+      [ "$here" != "$there" ] || return 0
       ;;
   esac
   if [ "${here##* }" = "$directory" ]; then
@@ -349,14 +364,16 @@ reprise_choose_number() {
   if [ "$spelled" != "${line%/*}" ] || [ -e "$place/$number-$_digest.from" ]; then number=$number-$_digest; fi
 }
 
-# Fails, and says what would help, if the user can't create the stash.
-reprise_may_create_stash() {
+# Fails, and says what would help, if the user can't take the files or create the stash.
+reprise_may_stash() {
+  if [ ! -w "$directory" ] && [ "$(id -u)" != 0 ]; then
+    echo "refused: $(id -un) can't write to $directory; add to the step: as \"root\"" >&2
+    return 1
+  fi
   reprise_nearest "$place"
   if [ -w "$nearest" ]; then return 0; fi
   # shellcheck disable=SC3013 # every supported shell has -ef
-  if [ ! -w "$directory" ] && [ "$(id -u)" != 0 ]; then
-    advice='add to the step: as "root"'
-  elif [ -z "$reprise_to" ] && [ "$directory" -ef "${HOME-}" ]; then
+  if [ -z "$reprise_to" ] && [ "$directory" -ef "${HOME-}" ] && ! reprise_is_catch_all; then
     advice="write the path as \"~/$pattern\""
   else
     advice='set a destination with: to "DIR"'
@@ -384,7 +401,7 @@ reprise_stash_one() {
     if [ -e "$place/$number.from" ]; then has_moved=yes; else reprise_note_nothing "$line"; fi
     return
   fi
-  reprise_may_create_stash || exit 77
+  reprise_may_stash || exit 77
   has_moved=yes
   reprise_find_kept "$line"
   rm -f -- "$_kept/nothing"
@@ -454,7 +471,7 @@ reprise_foresee_one() {
     echo "$line matches nothing that $(id -un) can see" >&2
     exit 66
   fi
-  reprise_may_create_stash || exit 64
+  reprise_may_stash || exit 64
 }
 
 reprise_foresee_stash() { reprise_each reprise_place reprise_foresee_one; }
