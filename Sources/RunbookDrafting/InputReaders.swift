@@ -13,7 +13,7 @@ package enum InputReaders {
   /// - Parameter isKept: the script's output goes to a file or a pipe.
   private static func occur(in script: String, isKept: Bool, depth: Int) -> Bool {
     let word =
-      /(?:'[^']*+'|"(?:[^"\\]|\\.)*+"|`[^`]*+`|[$=]\((?:[^()]|\([^()]*+\))*+\)|\\.|[^\s;&|()<>\\])++/
+      /(?:'[^']*+'|"(?:[^"\\]|\\[\s\S])*+"|`[^`]*+`|[$=]\((?:[^()]|\([^()]*+\))*+\)|\\.|[^\s;&|()<>\\])++/
     var rest: Substring = script[...]
     var (command, writes, isFound, subshells): ([String], Bool, Bool, Int) = ([], isKept, false, 0)
     while let next = rest.first {
@@ -21,7 +21,7 @@ package enum InputReaders {
       if let skipped = rest.prefixMatch(of: /\\\n|#.*/) {
         // A continued line, or a comment.
         rest = rest[skipped.range.upperBound...]
-      } else if let redirection = rest.prefixMatch(of: /(\d?)>[>&|]?[ \t]*/) {
+      } else if let redirection = rest.prefixMatch(of: /(\d?)>[>&|]?(?:[ \t]|\\\n)*/) {
         writes = writes || redirection.1 != "2"
         rest = rest[redirection.range.upperBound...]
         rest = rest.dropFirst(rest.prefixMatch(of: word)?.count ?? 0)
@@ -71,6 +71,8 @@ package enum InputReaders {
   }
 
   private static func unquoted(_ word: Substring) -> String {
-    String(word).replacing(/'([^']*+)'|"((?:[^"\\]|\\.)*+)"|\\(.)/) { $0.1 ?? $0.2 ?? $0.3 ?? "" }
+    String(word).replacing(/'([^']*+)'|"((?:[^"\\]|\\[\s\S])*+)"|\\(.)/) {
+      $0.1 ?? $0.2 ?? $0.3 ?? ""
+    }
   }
 }
