@@ -219,14 +219,40 @@ def test_a_stash_that_lacks_permission_gets_the_advice_that_helps(desk, path, ad
         ("~/o*", "~/backup/old", True),
         ("~/o*", "~/others/backup", False),
         ("~/?ld", "~/.old", False),
+        ("~/o*", "~/our-link", False),
+        ("~/o*", "~/link-to-link/below", False),
+        ("~/old", "~/link-to-link/below", True),
     ],
 )
 def test_a_stash_may_go_wherever_its_pattern_does_not_match(desk, pattern, to, is_moved):
     file = desk.directory / "old"
     file.write_text("kept")
+    (desk.directory / "real").mkdir()
+    if "link" in to:
+        (desk.directory / "our-link").symlink_to("real")
+        (desk.directory / "link-to-link").symlink_to("our-link")
     desk.write("work", f'step s {{ stash "{pattern}" to "{to}" }}')
     said = desk.reprise("run", "work", status=0 if is_moved else 1)
     assert ("refused" in said) == file.exists() != is_moved
     assert bool(list((desk.directory / to[2:]).glob("*/*/old"))) == is_moved
     desk.reprise("rollback", "work", "--yes")
     assert file.read_text() == "kept"
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_an_acl_lets_a_user_of_busybox_stash(desk):
+    desk.write("work", f'step s {{ stash "{desk.directory}/top/data/conf" }}')
+    script = f"""cp {shlex.quote(REPRISE)} program; chown -R nobody .
+    mkdir -p top/data; touch top/data/conf; setfacl -m u:nobody:rwx top top/data
+    mount --bind "$(command -v busybox)" "$(readlink -f /bin/sh)"
+    setpriv --reuid=nobody --regid=nogroup --clear-groups ./program run work"""
+    done = subprocess.run(
+        ["unshare", "-m", "bash", "-ec", script],
+        cwd=desk.directory,
+        env=desk.environment,
+        capture_output=True,
+        text=True,
+        timeout=120,
+    )
+    assert done.returncode == 0, done
+    assert not list((desk.directory / "top/data").iterdir())

@@ -195,11 +195,13 @@ reprise_refuse_link() {
 
 # Resolves the links in the absolute path $1. Sets _real to the result, and _directory and _name to its parts.
 # Sets _exposed if another user could swap one of its directories: reach those only through reprise_pin.
+# Sets _followed to the links on the way, one a line.
 reprise_walk() {
   _walk_rest=$1/
   _walk_links=0
   _real=
   _exposed=
+  _followed=
   while [ -n "$_walk_rest" ]; do
     _name=${_walk_rest%%/*}
     _walk_rest=${_walk_rest#*/}
@@ -212,6 +214,7 @@ reprise_walk() {
     esac
     if [ -L "$_real/$_name" ]; then
       _walk_links=$((_walk_links + 1))
+      _followed=$_followed$_real/$_name$_newline
       if [ "$_walk_links" -gt 40 ]; then
         echo "$1: too many levels of symbolic links" >&2
         exit 66

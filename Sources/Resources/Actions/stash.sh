@@ -17,7 +17,7 @@
 # `directory` and `place` (TO/MARK) are paths for messages and for reading. All changes go through their pinned
 # names `origin` and `stash`, and through `shelf` for TO.
 
-# Sets directory, origin, pattern and place for one line of reprise_globs.
+# Sets directory, origin, pattern and place for one line of reprise_globs, and way to place and the links that lead there.
 reprise_locate() {
   pattern=${1##*/}
   reprise_expand_home "${1%/*}"
@@ -29,7 +29,7 @@ reprise_locate() {
   if [ -z "$reprise_to" ] && { [ -n "$is_home" ] || [ "$directory" = /etc ]; }; then is_inside=yes; fi
   reprise_expand_home "${reprise_to:-${directory%/*}${is_inside:+/${directory##*/}}/.reprise-stash}"
   reprise_walk "$expanded/$reprise_mark/."
-  place=$_real
+  place=$_real way=$_followed$_real
 }
 
 # Sets expanded to the path $1, with the user's home in the place of ~.
@@ -163,22 +163,25 @@ reprise_device() {
     df -P -- "$nearest" | awk 'NR == 2 { print $1 " " $6 }'
 }
 
+# Refuses a pattern that would move any of these paths, by which a rollback finds the stash.
+reprise_must_stay() {
+  for staying; do
+    holder=${staying#"$directory"/}
+    if [ -n "$reprise_to" ] && [ "$holder" != "$staying" ] && reprise_matches "${holder%%/*}"; then
+      echo "refused: $line would move its own destination; choose one outside $directory" >&2
+      exit 64
+    fi
+  done
+}
+
 reprise_check() {
   [ -d "$directory" ] || return 0
   reprise_open_stash
   [ -z "$is_inside" ] || return 0
   here=$(reprise_device "$directory")
   there=$(reprise_device "$place")
-  case $place in
-    "$directory"/*)
-      holder=${place#"$directory"/}
-      if reprise_matches "${holder%%/*}"; then
-        echo "refused: $line would move its own destination; choose one outside $directory" >&2
-        exit 64
-      fi
-      [ "$here" != "$there" ] || return 0
-      ;;
-  esac
+  reprise_with "$way" reprise_must_stay
+  case $place in "$directory"/*) [ "$here" != "$there" ] || return 0 ;; esac
   if [ "${here##* }" = "$directory" ]; then
     if [ -z "$reprise_to" ]; then
       echo "refused: $directory is a mount point; set a destination with: to \"DIR\"" >&2
@@ -364,14 +367,19 @@ reprise_choose_number() {
   if [ "$spelled" != "${line%/*}" ] || [ -e "$place/$number-$_digest.from" ]; then number=$number-$_digest; fi
 }
 
+# BusyBox's `test -w` overlooks ACLs, so a step also tries. `plan` must not.
+reprise_can_write() {
+  [ -w "$1" ] || { [ -n "${is_stashing-}" ] && mkdir -- "$1/.reprise-try-$$" && rmdir -- "$1/.reprise-try-$$"; }
+} 2> /dev/null
+
 # Fails, and says what would help, if the user can't take the files or create the stash.
 reprise_may_stash() {
-  if [ ! -w "$directory" ] && [ "$(id -u)" != 0 ]; then
+  if ! reprise_can_write "$directory" && [ "$(id -u)" != 0 ]; then
     echo "refused: $(id -un) can't write to $directory; add to the step: as \"root\"" >&2
     return 1
   fi
   reprise_nearest "$place"
-  if [ -w "$nearest" ]; then return 0; fi
+  if reprise_can_write "$nearest"; then return 0; fi
   # shellcheck disable=SC3013 # every supported shell has -ef
   if [ -z "$reprise_to" ] && [ "$directory" -ef "${HOME-}" ] && ! reprise_is_catch_all; then
     advice="write the path as \"~/$pattern\""
@@ -471,6 +479,7 @@ reprise_foresee_one() {
     echo "$line matches nothing that $(id -un) can see" >&2
     exit 66
   fi
+  reprise_with "$way" reprise_must_stay
   reprise_may_stash || exit 64
 }
 
