@@ -60,6 +60,21 @@ def test_a_failing_guard_does_not_show_the_secret_of_another_step(desk):
     assert desk.json("plan", "work", status=1)[0]["found"] == "bad line: " + "*" * len(SECRET)
 
 
+@pytest.mark.parametrize(
+    "steps",
+    [
+        "step s { output v: int from `cat conf` }",
+        'step s { output v from `cat conf` } step q { confirm "Go $v?" }',
+    ],
+)
+def test_an_output_does_not_show_the_secret_of_another_step(desk, steps):
+    desk.environment["WORD"] = SECRET
+    (desk.runbooks / "conf").write_text(f"bad line: {SECRET}")
+    desk.write("work", f"{steps}\n{LOGIN}")
+    said = desk.reprise("plan", "work", status=1)
+    assert "contains a secret" in said and SECRET not in said
+
+
 def test_an_encoded_secret_that_is_longer_than_the_context_is_masked(desk):
     secret = "".join(str(n * n) for n in range(900))
     encoded = textwrap.fill(base64.b64encode(secret.encode()).decode(), 64)
@@ -101,6 +116,7 @@ def test_what_is_missing_now_although_an_earlier_step_may_create_it(desk, step, 
         ('stash "~/nignx/default"', "~/nignx/default matches nothing"),
         ('stash "~/app/conf" "~/app/*.old"', "~/app/*.old matches nothing"),
         ('stash "/etc/ssh"', "only single files"),
+        ('stash "~/app/*" to "~/app/old"', "its own destination"),
         ('download "~/typo" to "$host"', "/typo is not a file"),
         ('stash "~/app/conf"', None),
         ('download "~/app/*" to "$host/"', None),

@@ -63,6 +63,7 @@ def test_not_fails_if_a_failing_command_prints_the_text(desk):
 )
 def test_the_complaint_of_a_failing_command_stops_nothing(desk, redirection, text, warns):
     desk.write("work", GUARDED % (FAILS % redirection, text))
+    assert desk.json("plan", "work")[0].get("mayOverlookText", False) == warns
     assert (SEARCH in desk.reprise("plan", "work")) == warns
     assert (SEARCH in desk.reprise("run", "work")) == warns
     assert (SEARCH in desk.reprise("show", "work")) == warns
@@ -71,6 +72,12 @@ def test_the_complaint_of_a_failing_command_stops_nothing(desk, redirection, tex
 @pytest.mark.parametrize("step", ["check not %s", "unless not %s run `true` rollback `true`"])
 def test_plan_warns_about_a_step_that_would_not_act(desk, step):
     desk.write("work", "step s { %s }" % (step % f'{FAILS % ""} says "failed"'))
+    assert SEARCH in desk.reprise("plan", "work")
+
+
+def test_plan_warns_about_a_check_that_reads_an_output(desk):
+    check = 'check not `echo "$v failed" >&2; exit 1` says "failed"'
+    desk.write("work", "step s { output v from `echo 1` %s }" % check)
     assert SEARCH in desk.reprise("plan", "work")
 
 

@@ -131,7 +131,7 @@ actor TaskProber {
     }
   }
 
-  /// A file or a failing probe may show any of them, whether or not its step mentions it.
+  /// A file, an output or a failing probe may show any of them, whether or not its step mentions it.
   private func readAllSecrets(_ secrets: [SecretDeclaration]) async {
     readingOfAllSecrets = readingOfAllSecrets ?? Task { await read(secrets) }
     await readingOfAllSecrets?.value
@@ -157,8 +157,10 @@ actor TaskProber {
     let text = source?.listing == nil ? await uploadedText(path, size: source?.digest.size) : nil
     var reply = try await ask(
       builder.questions(for: id, key: "", localText: text, listing: source?.listing), for: id)
-    if reply.answers.contains(where: { state.mayOverlookText($0, of: id) }) {
-      mayOverlookText.insert(id)
+    defer {
+      if reply.answers.contains(where: { state.mayOverlookText($0, of: id) }) {
+        mayOverlookText.insert(id)
+      }
     }
     if step.changesHost, reply.end.verdict == .complete {
       var row = ForecastRow(task: id, verdict: .wouldRun)
@@ -195,7 +197,7 @@ actor TaskProber {
       let result = try await ask(checks, for: id, isForOutputs: true)
       reply = .init(end: result.end, answers: reply.answers + result.answers)
     }
-    if ![.complete, .satisfied].contains(reply.end.verdict) {
+    if ![.complete, .satisfied].contains(reply.end.verdict) || !sources.isEmpty {
       await readAllSecrets(state.plan.secrets)
     }
     return .observed(events(of: reply, id, step, state))

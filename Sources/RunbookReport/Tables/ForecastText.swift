@@ -393,6 +393,7 @@ package struct ForecastText {
       case .unknown(let reason): $0.fields(("reason", reason.text), ("found", said(row)), ("verdict", "unknown"))
       case .noAnswer(let reason): $0.fields(("reason", reason), ("verdict", "noAnswer"))
       }
+      $0.fields(("mayOverlookText", row.mayOverlookText ? true : nil))
       $0.fields(("pointOfNoReturn", index.step(row.task.step)?.pointOfNoReturn?.reason))
       if let change = row.change {
         $0.fields(
