@@ -109,6 +109,29 @@ def test_a_policy_that_lets_servers_start_is_kept_and_the_server_stopped(machine
     assert machine(ARCHIVE + script, LEFT) == [EARLIER, "/usr/sbin/policy-rc.d"]
 
 
+# The first set-up is held inside apt-get update until the second has ended or is waiting.
+OVERLAP = """
+echo 'APT::Update::Pre-Invoke {"touch /run/held; until [ -e /run/go ]; do sleep 0.05; done";};' \\
+  >/etc/apt/apt.conf.d/hold
+.ci/packages build & first=$!
+until [ -e /run/held ]; do sleep 0.05; done
+second & second=$!
+while kill -0 $second && ! pgrep -x flock; do sleep 0.05; done
+touch /run/go
+wait $first
+wait $second
+"""
+
+
+@pytest.mark.parametrize(
+    "second",
+    [".ci/packages build", ". lab/lib/packages.sh; apt_install renamed"],
+    ids=["a soak unit", "the lab"],
+)
+def test_a_set_up_waits_for_one_in_progress(machine, second):
+    assert machine(f"{ARCHIVE}second() {{ {second}; }}{OVERLAP}", LEFT) == [EARLIER]
+
+
 OURS = ".build /var/cache/reprise-lab /var/cache/reprise-debian /var/lib/reprise-lab-1"
 OTHERS = "state /var/lib/reprise /var/lib/reprise-lab-notes /tmp/patroni-notes /var/cache/reprise"
 USED = f"""

@@ -58,12 +58,15 @@ install_machine_packages() {
 }
 
 # apt_install NAME…: an unattended apt-get that waits up to five minutes for another one.
-apt_install() {
+# apt-get update does not wait, so it first takes the lock of .ci/apt-install.
+apt_install() (
   local options=(-y -o DPkg::Lock::Timeout=300 --no-install-recommends)
   export DEBIAN_FRONTEND=noninteractive
+  exec 9>/run/reprise-apt.lock
+  flock 9
   apt-get update -o APT::Update::Error-Mode=any
   apt-get install "${options[@]}" "$@"
-}
+)
 
 # fetch_wheels: fills the wheelhouse; source distributions are built into wheels here, so that a
 # build without a network needs no compiler.
