@@ -67,9 +67,7 @@ package enum Obstacle: Sendable {
     switch self {
     case .closed(let blackout): blackout
     case .laterRuns:
-      Blackout(
-        safeguards: [.laterRuns], reason: "later runs have held its lock or changed the same things"
-      )
+      Blackout(safeguards: [.laterRuns], reason: "it could undo the work of later runs")
     }
   }
 

@@ -69,7 +69,7 @@ extension Blackout {
   init(laterRuns ids: [String]) {
     self.init(
       safeguards: [.laterRuns],
-      reason: "Later runs have held this run's lock or changed the same things"
+      reason: "This could undo the work of later runs"
         + (ids.isEmpty ? "" : ": " + ids.joined(separator: ", ")))
   }
 

@@ -24,8 +24,8 @@ struct ResumeCommand: Command {
 
       A run keeps its original runbook, inventory and inputs, and its --identity, --known-hosts \
       and --transport unless you override them. Completed tasks are left alone, running actions \
-      are reattached, and failed tasks are retried. If later runs have held this run's lock or \
-      changed the same things, it names them and asks. Without a terminal it exits with 75.
+      are reattached, and failed tasks are retried. If it could undo the work of \
+      later runs, it names them and asks. Without a terminal it exits with 75.
 
       `--adopt` shows how the edited runbook differs and asks for confirmation (`--yes` confirms \
       only that, and undoes nothing). If a finished step differs, it exits with 75 and prints two \
