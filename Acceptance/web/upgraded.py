@@ -7,7 +7,7 @@ from pathlib import Path
 from served import Client, eventually, is_listening
 from service import HOME, POLICY, process, restart, shell
 
-RUNBOOK = """runbook job {
+BODY = """{
   input name
   input asks = false
   step file { write "/var/lib/reprise/$name.conf" { content "new" } }
@@ -21,12 +21,15 @@ RUNBOOK = """runbook job {
 }"""
 # The state of each run at the upgrade.
 STATES = {
+    "overtaken": "failed",
     "done": "succeeded",
     "failed": "failed",
     "asking": lambda now: now.get("questions"),
     "running": lambda _: (HOME / "running.ran").exists(),
     "killed": lambda _: (HOME / "killed.ran").exists(),
 }
+# Only these two share a runbook, so only one run has a later run's work to overwrite.
+RUNBOOKS = {name: f"job-{name}" for name in STATES} | {"overtaken": "job-done"}
 
 
 def reprise(words):
@@ -36,17 +39,20 @@ def reprise(words):
 POLICY.unlink(missing_ok=True)
 shell("dpkg -i /mnt/previous/*.deb && install -d -o reprise /var/lib/reprise/runbooks")
 previous = reprise("--version")
-(HOME / "runbooks/job.runbook").write_text(RUNBOOK)
+for runbook in RUNBOOKS.values():
+    (HOME / f"runbooks/{runbook}.runbook").write_text(f"runbook {runbook} {BODY}")
 shell("echo 'at-most = 2' >>/etc/reprise/reprise.conf")
 shell("systemctl enable --now reprise-serve reprise-standby")
 eventually(lambda: is_listening(7171))
 ada = Client("http://127.0.0.1:7171", reprise("invite ada --token"))
 
-shell(f"cd {HOME} && touch done.go failed.go asking.go failed.broken")
+shell(f"cd {HOME} && touch overtaken.go done.go failed.go asking.go")
+shell(f"cd {HOME} && touch overtaken.broken failed.broken")
 runs, events = {}, {}
 for name, state in STATES.items():
     shell(f"runuser -l reprise -c 'echo old >{name}.conf'")
-    runs[name] = ada.wait(ada.start("job", name=name, asks=str(name == "asking").lower()), state)
+    started = ada.start(RUNBOOKS[name], name=name, asks=str(name == "asking").lower())
+    runs[name] = ada.wait(started, state)
     events[name] = ada.items(f"/runs/{runs[name]['run']}/events")
 
 # apt refuses a package that does not sort after the installed one.
@@ -60,10 +66,13 @@ owner = ada.api(f"/runs/{runs['killed']['run']}")["process"]
 assert shell(f"/proc/{owner}/exe --version") == previous
 os.kill(owner, signal.SIGKILL)
 ada.wait(runs["killed"], lambda now: now.get("process") not in (None, owner))
-shell(f"cd {HOME} && touch running.go killed.go && rm failed.broken")
+shell(f"cd {HOME} && touch running.go killed.go && rm overtaken.broken failed.broken")
 ada.decide(ada.wait(runs["failed"], "failed"), "resume")
 asking = ada.wait(runs["asking"], STATES["asking"])
 ada.decide(asking, "answer", task="go", answer="yes", resume=True)
+refusal = ada.decide(ada.wait(runs["overtaken"], "failed"), "resume", 409)
+assert refusal["error"] == "laterRuns" and runs["done"]["run"] in refusal["message"], refusal
+reprise(f"resume {runs['overtaken']['run']} --override later-runs")
 
 for name, run in runs.items():
     ada.wait(run, "succeeded")
