@@ -299,7 +299,7 @@ class Aliases(TwoMachinesTest):
         self.start(status=1)
         (self.place.runbooks / "go").touch()
         self.point_at(self.second.port)
-        self.reprise("resume", "r", "--ignore-drift", status=64)
+        self.reprise("resume", "r", "--override=reinstalled-host", status=64)
         self.assertTrue(self.precious.exists())
 
     def test_nor_does_ssh_while_the_run_goes_on(self):

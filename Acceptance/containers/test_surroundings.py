@@ -56,7 +56,7 @@ class AnySurroundings:
             self.reprise("run", "r", *self.login, status=75)
             command(name, detour, ["resume", "r", "--approve=q"], 1, 64 if self.login else 69)
             go.touch()
-            command(name, detour, ["resume", "r", "--ignore-drift"], 0, 69)
+            command(name, detour, ["resume", "r", "--override=reinstalled-host"], 0, 69)
             command(name, detour, ["rollback", "r", "--yes"], 0, 69)
             self.assertEqual(self.take_log().split(), ["a", "b", "-b", "-a"], name)
 

@@ -117,11 +117,12 @@ class Decisions(ServedTest):
         (self.place.runbooks / "made").rename(self.place.runbooks / "ready")
         self.ada.decide(run, "resume")
         run = self.ada.wait(run, "stopped")
-        offered = {"decision": "resume", "ignoreDrift": True, "override": ["lasting-check"]}
+        offered = {"decision": "resume", "override": ["lasting-check"]}
         self.assertIn(offered, run["decisions"])
-        self.ada.decide(run, "resume", ignoreDrift=True)
+        self.ada.decide(run, "resume", 400, ignoreDrift=True)
+        self.ada.decide(run, "resume", override=["lasting-check"])
         self.ada.wait(run, "succeeded")
-        self.assertIn(("driftIgnored", "ada"), self.decisions(run))
+        self.assertIn(("overridden", "ada"), self.decisions(run))
 
     def test_only_a_forced_rollback_passes_a_point_of_no_return(self):
         self.place.write(

@@ -31,7 +31,7 @@ class LaterRuns(ServedTest):
         old, new = self.overtake(LOCK + SWITCH)
         refusal = self.place.reprise("resume", old, status=75)
         self.assertIn(new, refusal)
-        self.place.reprise("resume", old, "--ignore-drift", status=75)
+        self.place.reprise("resume", old, "--override=lasting-check", status=75)
         self.place.reprise("resume", old, "--adopt", "--yes", status=75)
         self.assertEqual(self.current(), "2")
         self.place.reprise(*shlex.split(refusal[refusal.index("reprise resume") :])[1:])

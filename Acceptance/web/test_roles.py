@@ -91,7 +91,7 @@ class Roles(ServedTest):
         self.assertEqual([buttons(role) for role in people], expected)
         for fields in ({"pastPointOfNoReturn": True}, {"without": ["a"]}):
             people["operate"].decide(run, "rollback", 403, **fields)
-        people["operate"].decide(run, "resume", 403, ignoreDrift=True)
+        people["operate"].decide(run, "resume", 403, override=["lasting-check"])
         people["force"].decide(run, "rollback", pastPointOfNoReturn=True)
         for path in ("/", f"/run/{run['run']}", f"/run/{run['run']}/history"):
             self.assertNotRegex(people["start"].send("GET", path).text, r"(start|force)@")

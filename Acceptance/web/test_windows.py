@@ -52,7 +52,7 @@ class Windows(ConfiguredTest):
         # From here on, only the runs know where the configuration is.
         del place.environment["REPRISE_CONFIG"]
         place.spawn(REPRISE, "standby")
-        place.reprise("resume", stopped["run"], "--approve=go", "--ignore-drift", status=76)
+        place.reprise("resume", stopped["run"], "--approve=go", "--override=lost-copy", status=76)
         self.assertIn(
             "does not continue", place.reprise("approve", stopped["run"], "go", warnings=True)
         )

@@ -47,7 +47,7 @@ func begin(_ run: String, in store: DatabaseStore) async throws -> any Journal {
 func measureCommits(_ store: DatabaseStore) async throws {
   let journal = try await begin("commits", in: store)
   try await measure("2,000 commits of one event") {
-    for _ in 0..<2000 { try await journal.append([entry(.driftIgnored(by: "bench"))]) }
+    for _ in 0..<2000 { try await journal.append([entry(.stopRequested(by: "bench"))]) }
   }
   try await measure("500 concurrent appends of three events") {
     try await withThrowingDiscardingTaskGroup { group in

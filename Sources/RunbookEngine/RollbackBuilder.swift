@@ -83,7 +83,6 @@ struct RollbackBuilder {
   /// interrupted or failed only its check (either may have finished and removed the backup).
   private var hasLeftSomething: Bool {
     let state = present.state
-    guard state.description?.leavesNotes ?? false else { return false }
     let attempts = (state.tasks[id]?.attempts ?? []).compactMap { state.attempts[$0] }.filter {
       $0.attempt.purpose == .rollback || pass.record?.attempts.contains($0.id) != false
     }

@@ -59,12 +59,9 @@ package struct RunOpening: Sendable {
     facts = []
     record(.runStarted(description), opener)
     takeOver(opener)
-    for feature in state.plan.features + state.binding.features { record(.featureUsed(feature), opener) }
-    if description.environment != nil { record(.featureUsed(.environments), opener) }
     override(overrides, opener)
     if !previewed.isEmpty { record(.filesRead(previewed, .preview), opener) }
     if !isQueued { takeLocks(opener) }
-    if description.tag != nil { record(.featureUsed(.taggedNames), opener) }
     if isQueued { record(.ownerLeft(.queued), opener) }
   }
 
@@ -137,7 +134,6 @@ package struct RunOpening: Sendable {
       record(.doubtSettled(id, decision, by: .person(opener.operator)), opener)
     }
     // Before the failures are reopened: they tell what the operator has seen.
-    if resumeOptions.ignoresDrift { record(.driftIgnored(by: opener.operator), opener) }
     override(resumeOptions.overrides, opener)
     var looks: Set<TaskID> = failed.isEmpty ? [] : Set(self.state.looksAtLaggingHosts)
     for id in failed where self.state.tasks[id]?.hasFailed ?? false {
@@ -197,7 +193,6 @@ package struct RunOpening: Sendable {
 
   private mutating func adopt(_ adoption: Adoption, _ opener: Opener) {
     let entered = Divergence.renamedPhases(of: state, by: adoption)
-    for feature in adoption.plan.features + adoption.binding.features { record(.featureUsed(feature), opener) }
     record(.adopted(adoption), opener)
     for phase in entered { record(.scopeEntered(phase), opener) }
   }
@@ -284,7 +279,6 @@ package struct ResumeOptions: Sendable {
   package var approved: [StepPath] = []
   /// A name to approve that matches no `confirm` step, or several.
   package var unclear: (name: String, steps: [StepPath])?
-  package var ignoresDrift = false
   package var overrides: Set<Safeguard> = []
   /// `--limit`: nothing starts on other hosts.
   package var only: [String]?
@@ -301,10 +295,6 @@ package struct ResumeOptions: Sendable {
   fileprivate var adoption: AdoptionReview? { review ?? correction?.adoption }
 
   package init() {}
-
-  package func ignores(_ safeguard: Safeguard) -> Bool {
-    overrides.contains(safeguard) || ignoresDrift && Safeguard.drift.contains(safeguard)
-  }
 }
 
 extension ResumeOptions {
@@ -312,7 +302,7 @@ extension ResumeOptions {
   package init(afterRewindOf state: RunState) {
     self.init()
     only = state.owner.only?.sorted()
-    overrides = state.owner.overrides.intersection(Safeguard.drift).subtracting([.missedStep])
+    overrides = state.owner.overrides.intersection(Safeguard.ofOneCommand)
   }
 }
 

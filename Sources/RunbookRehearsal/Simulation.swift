@@ -42,8 +42,7 @@ package struct Simulation: Sendable {
     return try await drive(
       RunOpening(
         beginning: RunDescription(
-          id: "sim", runbook: "test", title: nil, operator: "test", machine: "here",
-          leavesNotes: true),
+          id: "sim", runbook: "test", title: nil, operator: "test", machine: "here"),
         in: start, by: opener(1)))
   }
 

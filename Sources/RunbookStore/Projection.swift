@@ -33,7 +33,7 @@ enum Projection {
         "UPDATE summary SET title = ?, hosts = ? WHERE run = ?",
         adoption.plan.title, adoption.binding.hosts.count, run)
     case .stopRequested, .cancelRequested, .closeRequested, .locksTaken, .hostLocked, .hostUnlocked,
-      .hostLockRefused, .hostGreeted, .hostAbandoned, .runCopied, .featureUsed, .placesResolved,
+      .hostLockRefused, .hostGreeted, .hostAbandoned, .runCopied, .retired, .placesResolved,
       .hostLost, .hostAwaited, .hostNoLongerAwaited,
       .hostGivenUp, .scopeEntered, .scopeLeftOut, .stepLeftOut, .omitted, .stepStarted, .stepFailed,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .rollbackStarted, .rollbackEnded,
@@ -45,7 +45,7 @@ enum Projection {
       .confirmed, .denied, .doubtSettled, .rollbackSkipped, .taskReopened, .conditionReopened,
       .rewindStarted, .rewindEnded, .resultsKept, .taskReinstated, .checksRetried,
       .overridden, .filesRead, .waitEnded, .approvalLapsed,
-      .driftIgnored, .answered, .rediscovered, .refreshed, .roundBegun, .questionAsked, .rollbackHalted, .scopeReopened, .noReturnOverridden:
+      .answered, .rediscovered, .refreshed, .roundBegun, .questionAsked, .rollbackHalted, .scopeReopened, .noReturnOverridden:
       break
     }
   }

@@ -187,7 +187,7 @@ package struct Trial: Sendable {
       resumeOptions = decisions(state, world)
       switch end {
       // Somebody knows that it is the same host without the run's directory.
-      case .journalFailed(.forgotten): resumeOptions.ignoresDrift = true
+      case .journalFailed(.forgotten): resumeOptions.overrides.insert(.reinstalledHost)
       case .stopped(.lockHeld): violations += lockViolations(world)
       case .ended, .stopped, .journalFailed: break
       }

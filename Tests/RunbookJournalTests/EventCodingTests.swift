@@ -58,8 +58,8 @@ import Testing
   }
 
   @Test func aFieldOfANewerVersionIsPassedOver() throws {
-    let text = #" { "by": "root", "since": [1, {"x": null}], "event": "driftIgnored" } "#
-    #expect(try EventCoding.decode(Array(text.utf8)) == .driftIgnored(by: "root"))
+    let text = #" { "by": "root", "since": [1, {"x": null}], "event": "stopRequested" } "#
+    #expect(try EventCoding.decode(Array(text.utf8)) == .stopRequested(by: "root"))
   }
 
   @Test(arguments: [
@@ -74,9 +74,9 @@ import Testing
   }
 
   @Test(arguments: [
-    "", "{", #"{"event":"#, "[]", "7", "null", #"{"event":7}"#, #"{"event":"driftIgnored"}"#,
-    #"{"event":"driftIgnored","by":7}"#, #"{"event":"driftIgnored","by":"x"}}"#,
-    #"{"event":"driftIgnored","by":"\ud800"}"#, #"{"event":"driftIgnored","by":"\q"}"#,
+    "", "{", #"{"event":"#, "[]", "7", "null", #"{"event":7}"#, #"{"event":"stopRequested"}"#,
+    #"{"event":"stopRequested","by":7}"#, #"{"event":"stopRequested","by":"x"}}"#,
+    #"{"event":"stopRequested","by":"\ud800"}"#, #"{"event":"stopRequested","by":"\q"}"#,
     #"{"event":"stepStarted","step":{"path":"a"},"hosts":[1]}"#,
     #"{"event":"ownerTook","epoch":99999999999999999999,"process":1,"operator":"x"}"#,
     String(repeating: "[", count: 5000),
@@ -121,11 +121,11 @@ import Testing
 
   @Test func aLineHasTheRunTheNumberAndTheTime() {
     let fact = Fact(
-      time: Timestamp(milliseconds: 1_795_469_236_042), event: .driftIgnored(by: "root"))
+      time: Timestamp(milliseconds: 1_795_469_236_042), event: .stopRequested(by: "root"))
     let line = String(decoding: EventCoding.line(run: "7f3c", sequence: 12, fact), as: UTF8.self)
     #expect(
       line == #"{"run":"7f3c","sequence":12,"time":"2026-11-23T21:27:16.042Z","#
-        + #""event":"driftIgnored","by":"root"}"#)
+        + #""event":"stopRequested","by":"root"}"#)
   }
 
   @Test(arguments: [

@@ -22,7 +22,7 @@ enum EventSamples {
     case .ownerLeft: "ownerLeft"
     case .runEnded: "runEnded"
     case .runCopied: "runCopied"
-    case .featureUsed: "featureUsed"
+    case .retired(let fields, _): fields["event"] ?? ""
     case .hostAbandoned: "hostAbandoned"
     case .cancelRequested: "cancelRequested"
     case .stopRequested: "stopRequested"
@@ -77,7 +77,6 @@ enum EventSamples {
     case .rollbackHalted: "rollbackHalted"
     case .scopeReopened: "scopeReopened"
     case .noReturnOverridden: "noReturnOverridden"
-    case .driftIgnored: "driftIgnored"
     case .overridden: "overridden"
     case .filesRead: "filesRead"
     case .waitEnded: "waitEnded"
@@ -91,7 +90,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 75
+  static let caseCount = 74
 
   private static let runs: [Event] =
     [
@@ -99,7 +98,7 @@ enum EventSamples {
         RunDescription(
           id: "7f3c", runbook: "hello", title: "Réinstallation \"complète\"", operator: "root",
           machine: "install-01", directory: "/srv/runbooks",
-          connection: ["--identity", "/root/.ssh/id_ed25519"], leavesNotes: true,
+          connection: ["--identity", "/root/.ssh/id_ed25519"],
           startsInDirectory: true)),
       .runStarted(
         RunDescription(id: "7f3c", runbook: "", title: nil, operator: "", machine: "\u{0}\u{7F}")),
@@ -122,6 +121,7 @@ enum EventSamples {
   private static let reasons: [StopReason] = [
     .detached, .inDoubt, .waitingForPerson, .denied, .drifted,
     .hostUnreachable(["db-1", .local]), .hostUnreachable([]), .stateUnusable("no space left"),
+    .stateUnusable("db-1 was reinstalled", isForgotten: true),
     .superseded, .lockHeld(host: "db-1", holder: "run 7f3c"), .queued, .lacking("a key"), .answered,
     .blackout(Blackout(safeguards: [.window, .freeze], reason: "prod is frozen")),
     .copied(to: "/var/lib/reprise"),
@@ -131,7 +131,7 @@ enum EventSamples {
     .hostGreeted(host: "db-1", bootID: "b", directoryID: "d", freeBytes: 1 << 50),
     .hostGreeted(host: .local, bootID: "", directoryID: "d\\\n\t\r/", freeBytes: 0),
     .hostAbandoned(host: "db-1", by: "ada@desk"), .runCopied(to: "/srv/archive"),
-    .featureUsed(.directories),
+    .retired(fields: ["event": "featureUsed", "feature": "directories"], meaning: []),
     .placesResolved([
       PlacedHost("db-1", machine: HostPlace(endpoint: "db port 22")),
       PlacedHost("cart", container: HostPlace(endpoint: "unix:///run/docker.sock")),
@@ -245,7 +245,7 @@ enum EventSamples {
     .confirmed(task, by: "ada", comment: "é\n"), .denied(local, by: "ada", comment: "not now"),
     .doubtSettled(task, .accept, by: .person("root")),
     .doubtSettled(task, .rerun, by: .person("root")),
-    .taskReopened(task, by: "root"), .conditionReopened(instance), .driftIgnored(by: "root"),
+    .taskReopened(task, by: "root"), .conditionReopened(instance),
     .answered(local, name: "n", value: .int(3), by: "root"),
     .rediscovered(task, name: "leader", value: .string("db-2")),
     .roundBegun(task, .checks),

@@ -117,7 +117,7 @@ import Testing
     let endings: [[Event]] = [
       [], [.ownerLeft(.detached)], [.runEnded(.failed)],
       [
-        .runEnded(.failed), .ownerTook(epoch: 1, process: 1, operator: "x"), .driftIgnored(by: "x"),
+        .runEnded(.failed), .ownerTook(epoch: 1, process: 1, operator: "x"), .stopRequested(by: "x"),
       ],
       [.ownerLeft(.inDoubt), .runEnded(.cancelled)],
       [.ownerLeft(.stateUnusable("x")), .ownerTook(epoch: 1, process: 1, operator: "x")],

@@ -84,7 +84,7 @@ struct HeldTests {
       #expect(try await simulation.drive() == .stopped(.drifted), "\(isInterrupted)")
       #expect(fleet.started["act@db1"] == 1, "\(isInterrupted)")
       var resumeOptions = ResumeOptions()
-      resumeOptions.ignoresDrift = true
+      resumeOptions.overrides = [.lastingCheck]
       #expect(try await simulation.drive(resumeOptions) == .ended(.failed), "\(isInterrupted)")
       #expect(fleet.started["act@db1"] == 5, "\(isInterrupted)")
     }

@@ -133,11 +133,11 @@ struct LostHostTests {
     #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.failed))
     #expect(world.log == [])
     var options = ResumeOptions()
-    options.ignoresDrift = true
+    options.overrides = [.missedStep]
     #expect(try await run.drive(options) == .ended(.succeeded))
   }
 
-  @Test func ignoringDriftWaivesOnlyAMissedStepThatWasShown() async throws {
+  @Test func anOverrideWaivesOnlyAMissedStepThatWasShown() async throws {
     let world = ChangingWorld()
     let run = try world.simulate(
       """
@@ -148,7 +148,7 @@ struct LostHostTests {
     run.fleet.setReachable("db2", false)
     _ = try await run.drive()
     var options = ResumeOptions(without: ["db2"])
-    options.ignoresDrift = true
+    options.overrides = [.missedStep]
     #expect(try await run.drive(options) == .ended(.failed))
     #expect(world.log == [])
     #expect(try await run.drive(options) == .ended(.succeeded))

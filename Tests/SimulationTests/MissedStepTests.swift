@@ -103,7 +103,7 @@ struct MissedStepTests {
     _ = try await run.drive()
     try #require(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.failed))
     var options = ResumeOptions()
-    options.ignoresDrift = true
+    options.overrides = [.missedStep]
     try #require(try await run.drive(options) == .stopped(.waitingForPerson))
     let review = try await run.review(body.replacing("step backup", with: "step save"))
     try #require(review.problems == [])
@@ -178,7 +178,7 @@ struct MissedStepTests {
     #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.failed))
     #expect(world.log == ["prepare@local"])
     var options = ResumeOptions()
-    options.ignoresDrift = true
+    options.overrides = [.missedStep]
     #expect(try await run.drive(options) == .stopped(.waitingForPerson))
     #expect(try await run.drive(ResumeOptions(approving: ["go"])) == .ended(.succeeded))
   }

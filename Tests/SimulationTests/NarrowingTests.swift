@@ -68,7 +68,7 @@ struct NarrowingTests {
     #expect(try await run.drive() == .ended(.failed))
     #expect(await run.state.neededOverrides == [.skippedGuard])
     var drift = ResumeOptions()
-    drift.ignoresDrift = true
+    drift.overrides = [.missedStep]
     #expect(try await run.drive(drift) == .ended(.failed) && world.log == [])
     #expect(try await run.drive(ResumeOptions(overriding: [.skippedGuard])) == .ended(.succeeded))
     #expect(world.log.count == 1)

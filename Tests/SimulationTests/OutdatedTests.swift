@@ -41,7 +41,7 @@ struct OutdatedTests {
     #expect(fleet.started.count == 6 && fleet.started.values.allSatisfy { $0 == 1 })
     // The operator overrides the refusal, as after the hosts were set up anew.
     var resumeOptions = ResumeOptions()
-    resumeOptions.ignoresDrift = true
+    resumeOptions.overrides = [.reinstalledHost]
     #expect(try await simulation.drive(resumeOptions) == .ended(.succeeded))
     #expect(fleet.started["one@db1"] == 1 && fleet.started["two@db1"] == 2)
   }

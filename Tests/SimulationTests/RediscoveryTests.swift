@@ -121,7 +121,7 @@ struct RediscoveryTests {
     #expect(try await simulation.drive(approving) == .ended(.failed))
     #expect(cluster.log == [])
     var options = ResumeOptions()
-    options.ignoresDrift = true
+    options.overrides = [.movedRole]
     #expect(try await simulation.drive(options) == .ended(.succeeded))
   }
 

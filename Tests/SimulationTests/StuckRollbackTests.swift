@@ -65,7 +65,7 @@ struct StuckRollbackTests {
     simulation.fleet.setReachable("db2", false)
     #expect(try await simulation.rollBack() == .stopped(.hostUnreachable(["db2"])))
     var options = ResumeOptions()
-    options.ignoresDrift = true
+    options.overrides = [.rollbackLock]
     let end = try await simulation.drive(options)
     #expect(end == (isPassed ? .ended(.rolledBack) : .stopped(.hostUnreachable(["db2"]))))
     #expect(simulation.fleet.started["undo a@local"] == (isPassed ? 1 : nil))

@@ -192,8 +192,8 @@ struct OperatorTests {
       #expect(older.status == 73, "\(older.text) \(older.errorText)")
       #expect(older.errorText.contains("has recorded that it ended"), "\(older.errorText)")
       #expect(site.mark("two") == "x\n")
-      // This machine knows it for certain: no drift that somebody could ignore.
-      let anew = try await site.reprise("resume", "work", "--ignore-drift", state: "copy")
+      // This machine knows it for certain: no override passes it.
+      let anew = try await site.reprise("resume", "work", "--override", "reinstalled-host", state: "copy")
       #expect(anew.status == 73, "\(anew.text) \(anew.errorText)")
       #expect(site.mark("one") == "x\n" && site.mark("two") == "x\n")
     }

@@ -36,7 +36,7 @@ struct DriftTests {
 
         if isMended { try site.write("marks/there.h2", "mended\n") }
         let resumed = try await site.start(
-          ["resume", "--yes"] + (isMended ? [] : ["--ignore-drift"]), state: state
+          ["resume", "--yes"] + (isMended ? [] : ["--override", "lasting-check"]), state: state
         ).wait()
         #expect(resumed.status == 0, "\(resumed.text) \(resumed.errorText)")
         #expect(site.mark("there.h1") == "x\n")

@@ -138,7 +138,7 @@ extension Form {
         """),
     Form(
       name: "lasting, drifted and ignored", hosts: 2, after: ["a.*": "x\n", "b.*": "x\n"],
-      resuming: ["--ignore-drift"],
+      resuming: ["--override", "lasting-check"],
       body: """
         step there on all {
           run `echo yes > "$marks/there.$host"`

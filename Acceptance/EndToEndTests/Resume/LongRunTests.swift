@@ -58,7 +58,7 @@ import Testing
     #expect(try await place.reprise("show", "--state", state).text.contains("✓ 400 times"))
     // The host's state directory is not part of the fixture.
     let resumed = try await place.reprise(
-      "resume", "long", "--approve", "last", "--ignore-drift", "--state", state)
+      "resume", "long", "--approve", "last", "--override", "reinstalled-host", "--state", state)
     #expect(resumed.status == 0, "\(resumed.text) \(resumed.errorText)")
     #expect(try await place.reprise("logs", "long", "each#400", "--state", state).text == "400\n")
   }

@@ -381,7 +381,6 @@ paths:
                   items:
                     enum: [lasting-check, moved-role, missed-step, reinstalled-host, replaced-host, rollback-lock, lost-copy, skipped-guard, short-list, later-runs, window, freeze]
                 secrets: {$ref: "#/components/schemas/Secrets"}
-                ignoreDrift: {type: boolean, description: As `reprise resume --ignore-drift`}
                 allHosts: {type: boolean, description: Drop the `--limit` of the last resume}
                 without: {$ref: "#/components/schemas/Without"}
       responses: *decided
@@ -818,8 +817,7 @@ components:
                     type: string
                     enum: [stop, cancel, resume, rollback, close, accept, rerun, skip-rollback, continue]
                   task: {$ref: "#/components/schemas/Task"}
-                  override: {type: array, items: {type: string}, description: "The safeguards in the way. Post this without `ignoreDrift`, which overrides more."}
-                  ignoreDrift: {type: boolean}
+                  override: {type: array, items: {type: string}, description: The safeguards in the way}
                   allHosts: {type: boolean}
                   pastPointOfNoReturn: {type: boolean}
                   without: {$ref: "#/components/schemas/Without"}

@@ -16,9 +16,9 @@ package enum Role: String, CaseIterable, Sendable {
 
   package init(for decision: RunDecision) {
     switch decision {
-    case .stop, .cancel, .close, .resumeOnAllHosts: self = .operate
-    case .resume(ignoresDrift: let isForced), .rollback(pastPointOfNoReturn: let isForced):
-      self = isForced ? .force : .operate
+    case .stop, .cancel, .close, .resume, .resumeOnAllHosts: self = .operate
+    case .rollback(pastPointOfNoReturn: let isForced): self = isForced ? .force : .operate
+    case .resumeAnyway: self = .force
     case .accept, .rerun, .skipRollback, .without, .continueWithout, .rewind: self = .force
     }
   }

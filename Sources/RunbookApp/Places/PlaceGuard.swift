@@ -43,7 +43,7 @@ struct PlaceGuard: Transport {
     }
     for host in reached where doubts[host.name] == nil {
       if Self.isOnEnginesMachine(host), let origin = state.hosts[.host(host.name)]?.machine,
-        origin != Person.current.machine, !state.owner.acceptsOtherMachines
+        origin != Person.current.machine, !state.owner.overrides.contains(.replacedHost)
       {
         let refusal = TransportError.refused(
           "this run worked on a container of \(origin), and the one here has nothing of it",
@@ -65,7 +65,7 @@ struct PlaceGuard: Transport {
     run = state.description?.nameOnHosts ?? ""
     keepers =
       state.description?.tag == nil || doubts.isEmpty ? [] : Set(state.keeping.flatMap(state.users))
-    clients = state.owner.acceptsOtherMachines ? nil : LocalClients(of: state)
+    clients = state.owner.overrides.contains(.replacedHost) ? nil : LocalClients(of: state)
   }
 
   func connect(
@@ -117,11 +117,4 @@ struct PlaceGuard: Transport {
       throw error
     }
   }
-}
-
-extension Owner {
-  /// `--ignore-drift` is given for other reasons, so it accepts only a machine that an adoption has shown.
-  var ignoresDrift: Bool { overrides.isSuperset(of: Safeguard.drift) }
-
-  fileprivate var acceptsOtherMachines: Bool { overrides.contains(.replacedHost) && !ignoresDrift }
 }

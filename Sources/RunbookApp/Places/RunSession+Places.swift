@@ -52,9 +52,7 @@ extension RunSession {
   }
 
   /// The operator has typed `--override replaced-host`, and not for an address that an edited inventory has changed.
-  /// A rewind hands on all of `--ignore-drift` by name.
   private var acceptsOtherMachines: Bool {
-    if before.owner.stopReason == .rewound, before.owner.ignoresDrift { return false }
     if opening.state.corrected.hosts.values.contains(where: \.isReaddressed) { return false }
     return opening.facts.contains {
       if case .overridden(.replacedHost, _) = $0.event { true } else { false }

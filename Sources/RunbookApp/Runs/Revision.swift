@@ -65,17 +65,17 @@ package struct Revision: Hashable, Sendable, CustomStringConvertible {
     return part
   }
 
-  /// Whether the person saw the question with this mark. A bare base, as earlier versions issued it,
-  /// stands for every question.
-  func includes(question mark: String) -> Bool { isBare || marks.contains(mark) }
+  /// Whether the person saw the question with this mark.
+  func includes(question mark: String) -> Bool { countsEvents || marks.contains(mark) }
 
   /// Whether the decision would do what it would have done when the person saw this revision.
   func stillHolds(for decision: RunDecision, _ state: RunState) -> Bool {
-    if decision == .cancel { return isBare || !state.isChanging(after: watermark ?? 0) }
+    if decision == .cancel { return countsEvents || !state.isChanging(after: watermark ?? 0) }
     return !decision.obeysOverrideFiles(in: state) || isOverridden == (state.fileOverride != nil)
   }
 
-  private var isBare: Bool { watermark == nil && marks.isEmpty }
+  /// The base changes with every event, so that it stands for the questions and the actions too.
+  private var countsEvents: Bool { !base.contains(".") }
 }
 
 extension RunSummary {

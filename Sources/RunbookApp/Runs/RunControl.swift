@@ -64,10 +64,10 @@ import RunbookSystem
     self.launcher = launcher
   }
 
-  /// - Parameter seen: the run's `Revision` when the person decided; nil accepts any.
+  /// - Parameter seen: the run's `Revision` when the person decided.
   package func decide(
     _ decision: RunDecision, overriding overrides: [Safeguard] = [],
-    secrets: [String: String] = [:], on id: String, seen: String?,
+    secrets: [String: String] = [:], on id: String, seen: String,
     by guest: Invitations.Guest
   ) async throws -> Outcome {
     let (person, seen) = try (guest.name, revision(seen))
@@ -85,7 +85,7 @@ import RunbookSystem
     if let host = Set(decision.hostsToLeave).subtracting(state.hostNames).min() {
       throw Refusal.noSuchHost(host)
     }
-    if seen?.stillHolds(for: decision, state) == false { throw Refusal.changed }
+    if !seen.stillHolds(for: decision, state) { throw Refusal.changed }
     guard run.owner != nil else {
       if decision == .stop {
         guard try await RunSession.hold(run, in: store, by: person) else { throw Refusal.stale }
@@ -113,7 +113,7 @@ import RunbookSystem
       case .refused, .ownerLeft: throw Refusal.stale
       }
     }
-    let cancel: OperatorRequest.Kind = seen?.watermark.map { .cancelSeen(watermark: $0) } ?? .cancel
+    let cancel: OperatorRequest.Kind = .cancelSeen(watermark: seen.watermark ?? 0)
     switch try await request.make(decision == .stop ? .stop : cancel, by: person) {
     case .taken:
       // The owner exits in a moment. Wait, so that the caller sees what can be decided next.
@@ -128,7 +128,7 @@ import RunbookSystem
   }
 
   package func answer(
-    _ answer: Answer, on id: String, seen: String?, by guest: Invitations.Guest
+    _ answer: Answer, on id: String, seen: String, by guest: Invitations.Guest
   ) async throws -> Outcome {
     let (person, seen) = try (guest.name, revision(seen))
     let roles: [Role] = answer.resumes == true && answer.isYes ? [.approve, .operate] : [.approve]
@@ -138,7 +138,7 @@ import RunbookSystem
     if state.isTooLate(toAnswer: task, at: SystemClock().now()) { throw Refusal.expired }
     guard guest.mayAnswer(task.step, of: state) else { throw Refusal.notApprover }
     let mark = state.mark(of: task.instance)
-    if seen?.includes(question: mark) == false { throw Refusal.changed }
+    if !seen.includes(question: mark) { throw Refusal.changed }
     var text = answer.comment
     if answer.isYes, let asked = state.index.step(task.step)?.askedValue {
       text = answer.value
@@ -154,12 +154,12 @@ import RunbookSystem
       if let problem = values.problem { throw Refusal.forbiddenPath(problem) }
     }
     var approval = Approval(
-      of: task.instance, mark: seen == nil ? nil : mark, isGranted: answer.isYes, comment: text,
+      of: task.instance, mark: mark, isGranted: answer.isYes, comment: text,
       by: person)
     approval.group = guest.group(answering: task.step, of: state)
     approval.continues = answer.resumes != false
     switch try await approval.submit(
-      to: run, in: store, timeout: Self.patience, epoch: seen == nil ? nil : state.owner.epoch)
+      to: run, in: store, timeout: Self.patience, epoch: state.owner.epoch)
     {
     case .delivered: return .recorded
     case .pending: return .pending
@@ -189,7 +189,7 @@ import RunbookSystem
   ) async throws -> InputCorrection {
     let roles: [Role] = InputCorrection.roles + (choices.isEmpty ? [] : [.force])
     let (run, state) = try await load(id, seen: nil, for: guest, roles: roles)
-    guard RunDecision.resume(ignoresDrift: false).applies(to: run, state) else {
+    guard RunDecision.resume.applies(to: run, state) else {
       throw Refusal.notAvailable
     }
     _ = try launcher.inputs(of: state.identity, for: guest)
@@ -241,12 +241,11 @@ import RunbookSystem
       state.owner.epoch == asking.owner.epoch + 1,
       try await Obstacle.toContinue(state, in: store) == nil
     else { return }
-    let arguments = RunDecision.resume(ignoresDrift: false).arguments(for: state)
+    let arguments = RunDecision.resume.arguments(for: state)
     try await launcher.takeOver(run, arguments, as: person)
   }
 
-  private func revision(_ text: String?) throws(Refusal) -> Revision? {
-    guard let text else { return nil }
+  private func revision(_ text: String) throws(Refusal) -> Revision {
     guard let revision = Revision(text) else { throw .stale }
     return revision
   }

@@ -9,7 +9,7 @@ extension RunDecision {
     let all = Self.available(for: run, state)
     switch self {
     case .accept(let task) where !task.fitting(ByHand.tasks(in: state)).isEmpty:
-      return all.contains(.resume(ignoresDrift: false))
+      return all.contains(.resume)
     case .rewind(_, let repeatsIrreversible):
       guard let offer = rewindOffer(for: run, state) else { return false }
       return repeatsIrreversible || offer.rewinding?.rerun.isEmpty == true
@@ -17,7 +17,7 @@ extension RunDecision {
       return all.contains { $0.name == name } && !task.fitting(state.unsettled).isEmpty
     case .skipRollback(let task):
       return all.contains { $0.name == name } && !task.fitting(state.skippableRollbacks).isEmpty
-    case .resume, .resumeOnAllHosts: return all.contains { $0.name == name }
+    case .resume, .resumeAnyway, .resumeOnAllHosts: return all.contains { $0.name == name }
     case .continueWithout(let hosts):
       return all.contains(.stop) && run.owner != nil && state.mayContinue(without: hosts)
     case .stop, .cancel, .rollback, .close: return all.contains(self)
@@ -41,7 +41,7 @@ extension RunDecision {
   func obeysOverrideFiles(in state: RunState) -> Bool {
     switch self {
     case .rollback(let isPast): !isPast
-    case .resume, .resumeOnAllHosts, .accept, .rerun, .skipRollback: state.isRollbackHalted
+    case .resume, .resumeAnyway, .resumeOnAllHosts, .accept, .rerun, .skipRollback: state.isRollbackHalted
     case .stop, .cancel, .close, .continueWithout, .rewind: false
     case .without(_, let decision): decision.obeysOverrideFiles(in: state)
     }
@@ -53,7 +53,7 @@ extension RunDecision {
     switch self {
     case .stop, .cancel, .close: return [name]
     case .rollback(let isPast): return [name] + (isPast ? ["--past-point-of-no-return"] : [])
-    case .resume(let ignoresDrift): return [name] + limit + (ignoresDrift ? ["--ignore-drift"] : [])
+    case .resume, .resumeAnyway: return [name] + limit
     case .resumeOnAllHosts: return [name]
     case .accept(let task), .rerun(let task), .skipRollback(let task):
       return ["resume", "--\(name)=\(task)"] + limit
@@ -61,7 +61,7 @@ extension RunDecision {
       let repeated = rewindOffer(in: state)?.rewinding?.rerun ?? []
       return ["resume", "--rewind-to=\(step)", "--yes"] + repeated.map { "--rerun=" + $0 } + limit
     case .continueWithout(let hosts):
-      return Self.without(hosts, .resume(ignoresDrift: false)).arguments(for: state)
+      return Self.without(hosts, .resume).arguments(for: state)
     case .without(let hosts, let decision):
       return decision.arguments(for: state) + hosts.map { "--without=" + $0 }
     }

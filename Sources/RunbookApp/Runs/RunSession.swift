@@ -46,7 +46,7 @@ package struct RunSession {
       id: id, runbook: plan.name, title: plan.title,
       operator: Person.current.name, machine: Person.current.machine,
       directory: Path.absolute(Path.directory(of: plan.origin.file)),
-      inventory: inventory.map(Path.whole), connection: connection, leavesNotes: true,
+      inventory: inventory.map(Path.whole), connection: connection,
       startsInDirectory: BuiltInRunbooks.file(plan.origin.file) == nil, limit: limit,
       place: place, listedName: listedName == plan.name ? nil : listedName,
       startKey: key?.description)
@@ -72,7 +72,7 @@ package struct RunSession {
     options: DriveOptions
   ) async throws(JournalError) -> Result<RunSession, ResumeProblem> {
     try await takeOver(
-      run, in: store, options: options, copyIsLost: { resumeOptions($0).ignores(.lostCopy) },
+      run, in: store, options: options, copyIsLost: { resumeOptions($0).overrides.contains(.lostCopy) },
       { (state, opener) throws(ResumeProblem) in
         if state.isRollbackHalted, let override = state.fileOverride,
           let rollback = try? RunOpening(

@@ -30,28 +30,14 @@ package enum Safeguard: String, CaseIterable, Codable, Hashable, Sendable {
   /// An override of these holds for the rest of the run.
   package static let calendar: [Safeguard] = [.window, .freeze]
 
-  /// What `--ignore-drift` overrides.
-  package static let drift: Set<Safeguard> = [
-    .lastingCheck, .movedRole, .missedStep, .reinstalledHost, .replacedHost, .rollbackLock,
-    .lostCopy,
+  /// An override of these holds for one command, even if a rewind gives that command a second owner.
+  package static let ofOneCommand: Set<Safeguard> = [
+    .lastingCheck, .movedRole, .reinstalledHost, .replacedHost, .rollbackLock, .lostCopy,
   ]
 
   /// ` --override lasting-check,moved-role`, or nothing.
   package static func flag(_ safeguards: [Safeguard]) -> String {
     safeguards.isEmpty ? "" : " --override " + safeguards.map(\.rawValue).joined(separator: ",")
-  }
-}
-
-extension StopReason {
-  private static let forgottenEnding: String = " has nothing left of the run"
-
-  /// Older runs tell this reason from others only by its text.
-  package static func forgotten(by host: Target) -> StopReason {
-    .stateUnusable((host.name ?? "this machine") + forgottenEnding)
-  }
-
-  fileprivate var isForgotten: Bool {
-    if case .stateUnusable(let text) = self { text.hasSuffix(Self.forgottenEnding) } else { false }
   }
 }
 
@@ -61,9 +47,10 @@ extension RunState {
   package var neededOverrides: [Safeguard] {
     var needed = Set(missedStepsShown.map(\.safeguard))
     if owner.stopReason == .drifted { needed.insert(.lastingCheck) }
-    if owner.stopReason?.isForgotten == true || owner.giveUpCauses.values.contains(.stateMissing) {
+    if case .stateUnusable(_, isForgotten: true)? = owner.stopReason {
       needed.insert(.reinstalledHost)
     }
+    if owner.giveUpCauses.values.contains(.stateMissing) { needed.insert(.reinstalledHost) }
     if case .hostUnreachable(let hosts)? = owner.stopReason, rollbackNeedsOnlyLocks(on: hosts) {
       needed.insert(.rollbackLock)
     }

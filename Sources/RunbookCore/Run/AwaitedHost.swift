@@ -13,10 +13,7 @@ package struct AwaitedHost: Codable, Hashable, Sendable {
 extension RunState {
   /// The hosts that a running run can be told to continue without.
   package var hostsToContinueWithout: [String] {
-    // An owner of an earlier release awaits no host, and would not understand the request.
-    guard outcome == nil, owner.stopReason == nil, closedBy == nil, owner.hasAwaited else {
-      return []
-    }
+    guard outcome == nil, owner.stopReason == nil, closedBy == nil else { return [] }
     return (owner.awaited.keys.compactMap(\.name) + abandonable).sorted()
   }
 

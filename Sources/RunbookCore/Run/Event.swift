@@ -15,8 +15,8 @@ package enum Event: Hashable, Sendable {
   case runEnded(RunOutcome, without: [String] = [])
   /// The run, which had reached a final outcome, was copied to another state. Only that copy may roll it back.
   case runCopied(to: String)
-  /// The plan needs something that an older version would ignore. That version refuses this event instead.
-  case featureUsed(PlanFeature)
+  /// A stored event of a kind that is no longer written, with its fields. It has the effect of the events in `meaning`.
+  indirect case retired(fields: [String: String], meaning: [Event])
   /// An operator asked the owner to detach. `ownerLeft` follows in the same commit.
   case stopRequested(by: String)
   case cancelRequested(by: String)
@@ -137,8 +137,6 @@ package enum Event: Hashable, Sendable {
   case taskReopened(TaskID, by: String)
   /// A skipped step or scope has its condition evaluated again, since retried tasks may change the result.
   case conditionReopened(Instance)
-  /// `--ignore-drift`: overrides all of `Safeguard.drift`.
-  case driftIgnored(by: String)
   case overridden(Safeguard, by: String)
   /// The SHA-256 of local files that the run has yet to upload, by path; empty for a file that can't be read. Only
   /// those that are new or have changed are listed.
@@ -172,9 +170,6 @@ package struct RunDescription: Codable, Hashable, Sendable {
   /// The command-line options for reaching the hosts, with absolute paths. A later owner uses them unless it
   /// is given others. Empty in older runs.
   package var connection: [String]
-  /// Every file action leaves a note on its host, even if it changed nothing. So if a rollback finds no note,
-  /// its backup has been lost. False in older runs.
-  package var leavesNotes: Bool
   /// Local steps start in `directory`. False in older runs and for runbooks built into the program: their
   /// local steps start in the home directory.
   package var startsInDirectory: Bool
@@ -201,14 +196,13 @@ package struct RunDescription: Codable, Hashable, Sendable {
   package init(
     id: String, runbook: String, title: String?, operator: String, machine: String,
     directory: String? = nil, inventory: String? = nil, connection: [String] = [],
-    leavesNotes: Bool = false, startsInDirectory: Bool = false, limit: [String] = [],
+    startsInDirectory: Bool = false, limit: [String] = [],
     place: String? = nil, listedName: String? = nil, startKey: String? = nil
   ) {
     self.place = place
     self.listedName = listedName
     self.startKey = startKey
     self.limit = limit
-    self.leavesNotes = leavesNotes
     self.startsInDirectory = startsInDirectory
     self.id = id
     self.runbook = runbook
@@ -257,7 +251,8 @@ package enum StopReason: Codable, Hashable, Sendable {
   case denied
   case drifted
   case hostUnreachable([Target])
-  case stateUnusable(String)
+  /// - Parameter isForgotten: the cause is a host that has nothing left of the run.
+  case stateUnusable(String, isForgotten: Bool = false)
   /// Another run holds a lock on a host. This run has released all its own locks.
   case lockHeld(host: String, holder: String)
   /// A newer owner exists: this process was out of date.

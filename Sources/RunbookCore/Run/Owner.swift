@@ -39,7 +39,6 @@ package struct Owner: Codable, Sendable {
   /// Hosts that were not tried yet have no entry.
   package private(set) var connections: [Target: Connection] = [:]
   package private(set) var awaited: [Target: AwaitedHost] = [:]
-  private(set) var hasAwaited: Bool = false
   /// Why each host was given up.
   package private(set) var giveUpCauses: [Target: GiveUpCause] = [:]
   /// A `confirm` was denied: nothing starts until another owner asks again.
@@ -90,7 +89,6 @@ package struct Owner: Codable, Sendable {
     case .hostGreeted(let host, _, _, _): (connections[host], awaited[host]) = (.up, nil)
     case .hostAwaited(let host, let reason, let until):
       awaited[host] = AwaitedHost(host: host, reason: reason, since: awaited[host]?.since ?? fact.time, until: until)
-      hasAwaited = true
     case .hostNoLongerAwaited(let host): awaited[host] = nil
     case .hostLocked(let host):
       lockedHosts.insert(host)
@@ -110,7 +108,6 @@ package struct Owner: Codable, Sendable {
       if end.verdict != .complete { drifted[id] = answers }
     case .denied(let id, let by, _):
       denied = Denial(task: id, by: by)
-    case .driftIgnored: overrides.formUnion(Safeguard.drift)
     case .overridden(let safeguard, _): overrides.insert(safeguard)
     case .filesRead(_, let reading): if reading != .upload { filesRead = .sinceLastAttempt }
     case .waitEnded: filesRead = .never

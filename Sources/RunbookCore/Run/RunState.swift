@@ -76,9 +76,8 @@ package struct RunState: Sendable {
     case .roundBegun(let id, let round):
       let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
       parts.taskLedger.update(id) { $0.begin(round, rereading: outputs, at: time) }
-    case .driftIgnored:
-      parts.hostLedger.waive(stepsWaived(by: .missedStep))
-      parts.owner.apply(fact)
+    case .retired(_, let meaning):
+      for event in meaning { apply(Fact(time: time, event: event)) }
     case .overridden(let safeguard, _):
       parts.hostLedger.waive(stepsWaived(by: safeguard))
       parts.owner.apply(fact)
@@ -232,7 +231,7 @@ package struct RunState: Sendable {
     case .checksRetried(let id, _):
       let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
       parts.taskLedger.update(id) { $0.retryChecks(rereading: outputs, at: time) }
-    case .noReturnOverridden, .runCopied, .featureUsed: break
+    case .noReturnOverridden, .runCopied: break
     case .doubtSettled(let id, let decision, let by):
       retireAttempts(of: id)
       if decision == .accept, tasks[id]?.isBeingUndone == true {

@@ -190,7 +190,7 @@ package struct ReportWords: Sendable {
     case .drifted: self("a completed step has drifted", "ce qui était fait ne tient plus")
     case .hostUnreachable(let hosts):
       self("unreachable: ", "injoignable : ") + hosts.map { $0.name ?? "local" }.joined(separator: ", ")
-    case .stateUnusable(let why): why
+    case .stateUnusable(let why, _): why
     case .lockHeld(_, let holder): holder
     case .superseded: self("another process took over", "un autre processus a pris le relais")
     case .queued: self("waiting for a standby", "attend une machine de secours")
@@ -216,8 +216,6 @@ package struct ReportWords: Sendable {
     case .answered: self("answered", "répondu")
     case .noReturnOverridden:
       self("overrode the point of no return", "ignoré le point de non-retour")
-    case .driftIgnored:
-      self("ignored drift", "ignoré ce qui ne tient plus")
     case .overridden: self("overrode a safeguard", "outrepassé un garde-fou")
     case .hostAbandoned: self("left a host behind", "abandonné un hôte")
     case .rewound: self("rewound the run", "fait revenir l'exécution en arrière")

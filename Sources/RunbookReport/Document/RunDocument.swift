@@ -66,7 +66,7 @@ package struct RunDocument: Sendable {
 
   package struct Decision: Sendable {
     package enum Kind: Sendable {
-      case confirmed, denied, accepted, rerun, reopened, cancelled, closed, adopted, driftIgnored
+      case confirmed, denied, accepted, rerun, reopened, cancelled, closed, adopted
       /// The operator requested a rollback of the run.
       case rolledBack
       case rollbackSkipped, answered, noReturnOverridden, stopped
@@ -113,7 +113,8 @@ package struct RunDocument: Sendable {
         decide(.answered, id, by, "\(name) = \(value.inputText)")
       case .noReturnOverridden(let by, let file): decide(.noReturnOverridden, nil, by, file)
       case .hostAbandoned(let host, let by): decide(.hostAbandoned, nil, by, host)
-      case .driftIgnored(let by): decide(.driftIgnored, nil, by)
+      case .retired(_, let meaning):
+        for event in meaning { take(Fact(time: fact.time, event: event)) }
       case .overridden(let safeguard, let by): decide(.overridden, nil, by, safeguard.rawValue)
       case .confirmed(let id, let by, let comment): decide(.confirmed, id, by, comment)
       case .denied(let id, let by, let comment): decide(.denied, id, by, comment)

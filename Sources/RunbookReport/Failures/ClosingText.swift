@@ -244,7 +244,7 @@ package struct ClosingText {
     case .hostUnreachable(let hosts):
       return failures + UnreachableText(state: state).lines(hosts.map(entry)) + owed + alternatives
         + last("stopped", goingOn(without: hosts))
-    case .stateUnusable(let reason): return owed + last("stopped", ": \(reason). To continue:  ")
+    case .stateUnusable(let reason, _): return owed + last("stopped", ": \(reason). To continue:  ")
     case .lockHeld(let host, let holder): return lines(lockedOn: host, holder: holder)
     case .superseded: return last("continues in another process", ". To see it:  ")
     case .queued: return withMainCommand(Line("Run \(run) is waiting for a standby. To see it:  "))

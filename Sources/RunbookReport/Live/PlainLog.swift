@@ -362,7 +362,6 @@ package struct PlainLog: Sendable {
       line.append("  \(id.step)\(self.state.place([id])): action taken as done by \(by); only its checks run")
     case .noReturnOverridden(let by, let file):
       line.append("point of no return overridden by \(by)" + (file.map { " (\($0))" } ?? ""))
-    case .driftIgnored(let by): line.append("drift ignored by \(by)")
     case .overridden(let safeguard, let by): line.append("\(safeguard.rawValue) overridden by \(by)")
     case .approvalLapsed(let id):
       line.append("  \(id.step)\(self.state.place([id])): the proposal has changed since it was approved")
@@ -373,7 +372,7 @@ package struct PlainLog: Sendable {
     case .exchangeEnded(let key, _, _):
       guard let told = toldSkips[key] else { return nil }
       return skipped(key, told.reason, atLeast: told.length, fact.time)
-    case .attemptStarted, .ownerLeft, .runEnded, .runCopied, .featureUsed, .placesResolved, .taskEnded, .locksTaken, .hostLocked, .hostUnlocked,
+    case .attemptStarted, .ownerLeft, .runEnded, .runCopied, .retired, .placesResolved, .taskEnded, .locksTaken, .hostLocked, .hostUnlocked,
       .hostLockRefused,
       .scopeEntered,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .secretsSealed, .outputReceived,

@@ -6,7 +6,9 @@ package enum RunDecision: Hashable, Sendable {
   case stop
   case cancel
   /// Keeps the `--limit` of the last resume.
-  case resume(ignoresDrift: Bool)
+  case resume
+  /// The offer to resume with `offeredOverrides`. Whoever takes it names those safeguards.
+  case resumeAnyway
   /// Drops that limit.
   case resumeOnAllHosts
   case rollback(pastPointOfNoReturn: Bool)
@@ -25,7 +27,7 @@ package enum RunDecision: Hashable, Sendable {
 
   /// A variant of a decision that the person must ask for explicitly.
   package enum Option: String, CaseIterable, Sendable {
-    case ignoreDrift, allHosts, pastPointOfNoReturn, repeatIrreversible
+    case anyway, allHosts, pastPointOfNoReturn, repeatIrreversible
   }
 
   package static let names: [String] = [
@@ -47,7 +49,7 @@ package enum RunDecision: Hashable, Sendable {
           .rewind($0, repeatsIrreversible: true),
         ]
       } ?? [
-        .stop, .cancel, .close, .resume(ignoresDrift: false), .resume(ignoresDrift: true),
+        .stop, .cancel, .close, .resume, .resumeAnyway,
         .resumeOnAllHosts, .rollback(pastPointOfNoReturn: false),
         .rollback(pastPointOfNoReturn: true),
       ]
@@ -65,7 +67,7 @@ package enum RunDecision: Hashable, Sendable {
     switch self {
     case .stop: "stop"
     case .cancel: "cancel"
-    case .resume, .resumeOnAllHosts: "resume"
+    case .resume, .resumeAnyway, .resumeOnAllHosts: "resume"
     case .rollback: "rollback"
     case .close: "close"
     case .accept: "accept"
@@ -80,14 +82,14 @@ package enum RunDecision: Hashable, Sendable {
   package var task: TaskName? {
     switch self {
     case .accept(let task), .rerun(let task), .skipRollback(let task), .rewind(let task, _): task
-    case .stop, .cancel, .resume, .resumeOnAllHosts, .rollback, .close, .without, .continueWithout:
+    case .stop, .cancel, .resume, .resumeAnyway, .resumeOnAllHosts, .rollback, .close, .without, .continueWithout:
       nil
     }
   }
 
   package var option: Option? {
     switch self {
-    case .resume(ignoresDrift: true): .ignoreDrift
+    case .resumeAnyway: .anyway
     case .resumeOnAllHosts: .allHosts
     case .rewind(_, repeatsIrreversible: true): .repeatIrreversible
     case .rollback(pastPointOfNoReturn: true): .pastPointOfNoReturn
@@ -121,10 +123,10 @@ package enum RunDecision: Hashable, Sendable {
     let doubts = state.unsettled.map { TaskName($0.description) }
     if !isOver, !state.isDeadEnd {
       decisions += doubts.flatMap { [.accept($0), .rerun($0)] }
-      decisions.append(.resume(ignoresDrift: false))
+      decisions.append(.resume)
       if !state.limitWords.isEmpty { decisions.append(.resumeOnAllHosts) }
       if !state.offeredOverrides.isEmpty {
-        decisions.append(.resume(ignoresDrift: true))
+        decisions.append(.resumeAnyway)
       }
       decisions += state.skippableRollbacks.map { .skipRollback(TaskName($0.description)) }
     }
@@ -139,7 +141,7 @@ package enum RunDecision: Hashable, Sendable {
     if !isOver { decisions.append(.close) }
     // Last, so that a program that takes the first `resume` leaves no host behind.
     let plain: [RunDecision] = [
-      .resume(ignoresDrift: false), .rollback(pastPointOfNoReturn: false),
+      .resume, .rollback(pastPointOfNoReturn: false),
     ]
     for hosts in isOver ? [] : choices(among: state.abandonable) {
       decisions += plain.filter(decisions.contains).map { .without(hosts, $0) }

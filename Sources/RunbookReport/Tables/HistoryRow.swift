@@ -115,7 +115,7 @@ package struct HistoryRows {
     case .runEnded(let outcome, let hosts):
       isDriven = false
       add(time, .event, words.ended(outcome) + words.without(hosts))
-    case .featureUsed, .placesResolved, .hostAwaited, .hostNoLongerAwaited: break
+    case .placesResolved, .hostAwaited, .hostNoLongerAwaited: break
     case .runCopied(let place): add(time, .event, words("copied to \(place)", "copié vers \(place)"))
     case .hostAbandoned(let host, let by): abandon(host, by: by, at: time)
     case .stopRequested(let by):
@@ -238,8 +238,8 @@ package struct HistoryRows {
         time, .decision,
         words("point of no return overridden", "point de non-retour ignoré")
           + (file.map { " (\($0))" } ?? ""), by: by)
-    case .driftIgnored(let by):
-      add(time, .decision, words("drift ignored", "ce qui ne tient plus est ignoré"), by: by)
+    case .retired(_, let meaning):
+      for event in meaning { take(Fact(time: time, event: event)) }
     case .adopted(let adoption):
       noteUndoers(of: adoption.plan)
       for (old, new) in adoption.renamed.sorted(by: { $0.key < $1.key }) {

@@ -6,7 +6,7 @@ extension RunDescription {
     self = try RunDescription(
       id: json("run"), runbook: json("runbook"), title: json("title"), operator: json("operator"),
       machine: json("machine"), directory: json("directory"), inventory: json("inventory"),
-      connection: json("connection") ?? [], leavesNotes: json("leavesNotes") ?? false,
+      connection: json("connection") ?? [],
       startsInDirectory: json("startsInDirectory") ?? false, limit: json("limit") ?? [],
       place: json("place"), listedName: json("listedName"), startKey: json("startKey"))
     tag = try json("tag")
@@ -38,7 +38,6 @@ extension JSONWriter {
       ("run", run.id), ("runbook", run.runbook), ("title", run.title),
       ("operator", run.operator), ("machine", run.machine), ("directory", run.directory),
       ("inventory", run.inventory), ("connection", run.connection.unlessEmpty),
-      ("leavesNotes", run.leavesNotes ? true : nil),
       ("startsInDirectory", run.startsInDirectory ? true : nil), ("limit", run.limit.unlessEmpty),
       ("place", run.place), ("listedName", run.listedName), ("startKey", run.startKey))
     fields(

@@ -9,8 +9,8 @@ import RunbookCore
 ///   that is missing is empty; any other optional field is left out where it has no value.
 /// - Times are milliseconds since 1970 in UTC, durations milliseconds, sizes and offsets bytes.
 /// - Bytes that a program printed are a string where they are UTF-8, else `{"base64":"…"}`.
-/// - Fields are only ever added, and a reader ignores unknown ones. An unknown event, state or reason means
-///   that a newer version wrote it.
+/// - A reader ignores unknown fields. An unknown event, state or reason means that a newer version wrote it.
+/// - Events are written in one shape. `OldEvents` converts the shapes of earlier releases as they are read.
 ///
 /// Example:
 ///
@@ -73,13 +73,12 @@ extension Event {
     case "runStarted":
       self = try .runStarted(RunDescription(json))
     case "ownerTook":
-      let implied = try ImpliedFields.isStandby(operator: json("operator"))
+      let implied = try OldEvents.isStandby(json)
       self = try .ownerTook(
         epoch: json("epoch"), process: json("process"), operator: json("operator"),
         only: json("only"), isStandby: json("standby") ?? implied)
     case "ownerLeft": self = try .ownerLeft(StopReason(json))
     case "runEnded": self = try .runEnded(json("outcome"), without: json("without") ?? [])
-    case "featureUsed": self = try .featureUsed(json("feature"))
     case "runCopied": self = try .runCopied(to: json("to"))
     case "hostAbandoned": self = try .hostAbandoned(host: json("host"), by: json("by"))
     case "stopRequested": self = try .stopRequested(by: json("by"))
@@ -94,8 +93,7 @@ extension Event {
     case "hostAwaited": self = try .hostAwaited(host: json("host"), reason: json("reason"), until: Timestamp(milliseconds: json("until")))
     case "hostNoLongerAwaited": self = try .hostNoLongerAwaited(host: json("host"))
     case "hostGivenUp":
-      let implied = try ImpliedFields.cause(
-        reason: json("reason"), isDistrusted: json("distrusted") ?? false)
+      let implied = try OldEvents.giveUpCause(json)
       self = try .hostGivenUp(
         host: json("host"), reason: json("reason"), remedy: json("remedy"),
         cause: json("cause") ?? implied)
@@ -178,14 +176,13 @@ extension Event {
     case "taskReinstated": self = try .taskReinstated(json("task"))
     case "checksRetried": self = try .checksRetried(json("task"), by: json("by"))
     case "noReturnOverridden": self = try .noReturnOverridden(by: json("by"), file: json("file"))
-    case "driftIgnored": self = try .driftIgnored(by: json("by"))
     case "overridden": self = try .overridden(json("safeguard"), by: json("by"))
     case "filesRead":
       let (paths, checksums): ([String], [String]) = try (json("paths"), json("checksums"))
       self = try .filesRead(Dictionary(zip(paths, checksums)) { $1 }, json("for"))
     case "waitEnded": self = .waitEnded
     case "approvalLapsed": self = try .approvalLapsed(json("task"))
-    default: throw .unknown(what: "event", name: name)
+    default: self = try OldEvents.event(name, json)
     }
   }
 }
@@ -199,14 +196,15 @@ extension JSONWriter {
     case .ownerTook(let epoch, let process, let name, let only, let isStandby):
       fields(
         ("event", "ownerTook"), ("epoch", epoch), ("process", process), ("operator", name),
-        ("only", only),
-        ("standby", isStandby == ImpliedFields.isStandby(operator: name) ? nil : isStandby))
+        ("only", only), ("standby", isStandby))
     case .ownerLeft(let reason):
       fields(("event", "ownerLeft"))
       fields(of: reason)
     case .runEnded(let outcome, let hosts):
       fields(("event", "runEnded"), ("outcome", outcome), ("without", hosts.unlessEmpty))
-    case .featureUsed(let feature): fields(("event", "featureUsed"), ("feature", feature))
+    case .retired(let stored, _):
+      fields(("event", stored["event"]))
+      for (key, text) in stored.sorted(by: <) where key != "event" { fields((key, text)) }
     case .runCopied(let place): fields(("event", "runCopied"), ("to", place))
     case .hostAbandoned(let host, let by):
       fields(("event", "hostAbandoned"), ("host", host), ("by", by))
@@ -224,11 +222,9 @@ extension JSONWriter {
       fields(("event", "hostAwaited"), ("host", host), ("reason", reason), ("until", until.milliseconds))
     case .hostNoLongerAwaited(let host): fields(("event", "hostNoLongerAwaited"), ("host", host))
     case .hostGivenUp(let host, let reason, let remedy, let cause):
-      let implied = ImpliedFields.cause(reason: reason, isDistrusted: cause == .distrusted)
       fields(
         ("event", "hostGivenUp"), ("host", host), ("reason", reason), ("remedy", remedy),
-        ("distrusted", cause == .distrusted ? true : nil), ("cause", cause == implied ? nil : cause)
-      )
+        ("cause", cause))
     case .scopeEntered(let scope): fields(("event", "scopeEntered"), ("scope", scope))
     case .scopeLeftOut(let scope): fields(("event", "scopeLeftOut"), ("scope", scope))
     case .stepLeftOut(let step): fields(("event", "stepLeftOut"), ("step", step))
@@ -266,9 +262,7 @@ extension JSONWriter {
     case .outputSkipped(let key, let stream, let generation, let offset, let length, let reason):
       fields(
         ("event", "outputSkipped"), ("key", key), ("stream", stream), ("generation", generation),
-        ("offset", offset), ("length", length),
-        // `limit` is the default: the oldest journals have no such field.
-        ("reason", reason == .limit ? nil : reason))
+        ("offset", offset), ("length", length), ("reason", reason))
     case .probeAnswered(let key, let answer, let logOffset):
       fields(("event", "probeAnswered"), ("key", key), ("answer", answer), ("logOffset", logOffset))
     case .exchangeEnded(let key, let end, let mayLackOutput):
@@ -342,7 +336,6 @@ extension JSONWriter {
     case .checksRetried(let task, let by): fields(("event", "checksRetried"), ("task", task), ("by", by))
     case .noReturnOverridden(let by, let file):
       fields(("event", "noReturnOverridden"), ("by", by), ("file", file))
-    case .driftIgnored(let by): fields(("event", "driftIgnored"), ("by", by))
     case .overridden(let safeguard, let by): fields(("event", "overridden"), ("safeguard", safeguard), ("by", by))
     case .filesRead(let checksums, let reading):
       let pairs = checksums.sorted { $0.key < $1.key }

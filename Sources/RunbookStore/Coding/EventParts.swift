@@ -63,7 +63,8 @@ extension StopReason {
   init(_ json: Fields) throws(EventCodingError) {
     let name: String = try json("reason")
     switch name {
-    case "detached": self = try json("answered") ?? false ? .answered : .detached
+    case "detached": self = try OldEvents.wasAnswered(json) ? .answered : .detached
+    case "answered": self = .answered
     case "rewound": self = .rewound
     case "blackout": self = try .blackout(Blackout(safeguards: json("safeguards"), reason: json("detail")))
     case "inDoubt": self = .inDoubt
@@ -71,7 +72,9 @@ extension StopReason {
     case "denied": self = .denied
     case "drifted": self = .drifted
     case "hostUnreachable": self = try .hostUnreachable(json("hosts"))
-    case "stateUnusable": self = try .stateUnusable(json("detail"))
+    case "stateUnusable":
+      let implied = try OldEvents.isForgotten(json)
+      self = try .stateUnusable(json("detail"), isForgotten: json("forgotten") ?? implied)
     case "lockHeld": self = try .lockHeld(host: json("host"), holder: json("holder"))
     case "superseded": self = .superseded
     case "queued": self = .queued
@@ -86,8 +89,7 @@ extension JSONWriter {
   mutating func fields(of reason: StopReason) {
     switch reason {
     case .detached: fields(("reason", "detached"))
-    // An older version reads it as detached.
-    case .answered: fields(("reason", "detached"), ("answered", true))
+    case .answered: fields(("reason", "answered"))
     case .rewound: fields(("reason", "rewound"))
     case .blackout(let blackout):
       fields(("reason", "blackout"), ("safeguards", blackout.safeguards), ("detail", blackout.reason))
@@ -96,7 +98,8 @@ extension JSONWriter {
     case .denied: fields(("reason", "denied"))
     case .drifted: fields(("reason", "drifted"))
     case .hostUnreachable(let hosts): fields(("reason", "hostUnreachable"), ("hosts", hosts))
-    case .stateUnusable(let detail): fields(("reason", "stateUnusable"), ("detail", detail))
+    case .stateUnusable(let detail, let isForgotten):
+      fields(("reason", "stateUnusable"), ("detail", detail), ("forgotten", isForgotten))
     case .lockHeld(let host, let holder):
       fields(("reason", "lockHeld"), ("host", host), ("holder", holder))
     case .superseded: fields(("reason", "superseded"))
@@ -151,7 +154,8 @@ extension Failure: JSONPart {
     case "output": self = try .output(json("name"), json("reason"))
     case "notStarted":
       let reason: String = try json("reason")
-      self = ImpliedFields.downloadProblem(in: reason).map(Failure.download) ?? .notStarted(reason)
+      self = OldEvents.downloadProblem(in: reason).map(Failure.download) ?? .notStarted(reason)
+    case "download": self = try .download(json("reason"))
     case "group": self = try .group(json("group"), json("reason"))
     case "unreachable": self = try .unreachable(json("reason"))
     case "cancelled": self = .cancelled
@@ -171,8 +175,7 @@ extension Failure: JSONPart {
       case .output(let name, let reason):
         $0.fields(("failure", "output"), ("name", name), ("reason", reason))
       case .notStarted(let reason): $0.fields(("failure", "notStarted"), ("reason", reason))
-      case .download(let reason):
-        $0.fields(("failure", "notStarted"), ("reason", ImpliedFields.download + reason))
+      case .download(let reason): $0.fields(("failure", "download"), ("reason", reason))
       case .group(let group, let reason):
         $0.fields(("failure", "group"), ("group", group), ("reason", reason))
       case .unreachable(let reason): $0.fields(("failure", "unreachable"), ("reason", reason))
@@ -243,21 +246,19 @@ extension ExchangeEnd: JSONPart {
     isShuttingDown = flag ?? false
     isUnchanged = try json("unchanged") ?? false
     survivors = try json("survivors") ?? []
-    if case .notStarted(let reason) = verdict, let problem = ImpliedFields.downloadProblem(in: reason) {
+    isFailedDownload = try json("failedDownload") ?? false
+    if case .notStarted(let reason) = verdict, let problem = OldEvents.downloadProblem(in: reason) {
       (verdict, isFailedDownload) = (.notStarted(problem), true)
     }
   }
   package func write(to json: inout JSONWriter) {
     json.object {
-      if isFailedDownload, case .notStarted(let reason) = verdict {
-        $0.fields(of: .notStarted(ImpliedFields.download + reason))
-      } else {
-        $0.fields(of: verdict)
-      }
+      $0.fields(of: verdict)
       $0.fields(
         ("status", status), ("timedOut", timedOut), ("cancelled", cancelled),
         ("outputSize", outputSize), ("errorSize", errorSize), ("logSize", logSize))
       if isShuttingDown { $0.fields(("shuttingDown", true)) }
+      if isFailedDownload { $0.fields(("failedDownload", true)) }
       if isUnchanged { $0.fields(("unchanged", true)) }
       if !survivors.isEmpty { $0.fields(("survivors", survivors)) }
     }
@@ -374,5 +375,3 @@ extension Rerun {
   }
   package func write(to json: inout JSONWriter) { json.object { $0.fields(("task", task)) } }
 }
-
-extension PlanFeature: JSONPart {}

@@ -111,6 +111,7 @@ extension JSONPart where Self: RawRepresentable<String> {
 extension RunOutcome: JSONPart {}
 extension Attempt.Purpose: JSONPart {}
 extension OutputStream: JSONPart {}
+extension GiveUpCause: JSONPart {}
 extension SkipReason: JSONPart {}
 extension PollRound: JSONPart {}
 extension Safeguard: JSONPart {}

@@ -45,7 +45,7 @@ import RunbookReport
   }
 
   private func decide(_ name: String, _ visit: Visit) async throws -> Response {
-    let known = RunDecision.Option.allCases
+    let known = RunDecision.Option.allCases.filter { $0 != .anyway }
     let takesTask = RunDecision(name: name, task: "", options: []) != nil
     let possible = known.filter {
       RunDecision(name: name, task: takesTask ? "" : nil, options: [$0]) != nil

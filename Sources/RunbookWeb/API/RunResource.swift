@@ -182,7 +182,6 @@ struct RunResource: Encodable {
   private struct Decision: Encodable {
     let decision: String
     let task: String?
-    let ignoreDrift: Bool?
     let override: [String]?
     let allHosts: Bool?
     let pastPointOfNoReturn: Bool?
@@ -191,9 +190,8 @@ struct RunResource: Encodable {
     init(_ offered: RunDecision, _ state: RunState) {
       decision = offered.name
       task = offered.task?.description
-      let overrides = offered.option == .ignoreDrift ? state.offeredOverrides : []
+      let overrides = offered == .resumeAnyway ? state.offeredOverrides : []
       override = overrides.map(\.rawValue).unlessEmpty
-      ignoreDrift = overrides.contains(where: Safeguard.drift.contains) ? true : nil
       allHosts = offered.option == .allHosts ? true : nil
       pastPointOfNoReturn = offered.option == .pastPointOfNoReturn ? true : nil
       without = offered.hostsToLeave.unlessEmpty

@@ -9,6 +9,9 @@ import RunbookReport
   let runs: RunCache
   let control: RunControl
 
+  private static let incomplete: HTTPError = HTTPError(
+    .badRequest, message: "This form is incomplete. Reload the page.")
+
   func register(on routes: RouterGroup<Visit>) {
     routes.post("answer") { try await answer($1) }
     routes.post("diff") { try await differences($1) }
@@ -19,6 +22,7 @@ import RunbookReport
 
   private func answer(_ visit: Visit) async throws -> Response {
     let form = visit.form
+    guard let seen = form["seen"] else { throw Self.incomplete }
     return try await redirect(visit, askingAgainAt: nil) { run in
       guard let task = form["task"], let word = form["answer"], ["yes", "no"].contains(word) else {
         throw RunControl.Refusal.notAsked
@@ -26,7 +30,7 @@ import RunbookReport
       let answer = RunControl.Answer(
         task: task, isYes: word == "yes", comment: form["comment"], value: form["value"],
         resumes: form["resume"] == "yes" ? true : form["may_resume"].map { _ in false })
-      return try await control.answer(answer, on: run, seen: form["seen"], by: visit.guest)
+      return try await control.answer(answer, on: run, seen: seen, by: visit.guest)
     }
   }
 
@@ -42,13 +46,9 @@ import RunbookReport
   }
 
   private func decide(_ name: String, _ visit: Visit) async throws -> Response {
-    let (form, seen) = (visit.form, visit.form["seen"])
-    let given = RunDecision(name: name, fields: form)
-    // The first release's form for `resume` had no `seen`, and kept no limit.
-    let isReleasedForm = given == .resume(ignoresDrift: false) && seen == nil
-    let decision: RunDecision? = isReleasedForm ? .resumeOnAllHosts : given
-    guard let decision, seen != nil || isReleasedForm else {
-      throw HTTPError(.badRequest, message: "This form is incomplete. Reload the page.")
+    let form = visit.form
+    guard let decision = RunDecision(name: name, fields: form), let seen = form["seen"] else {
+      throw Self.incomplete
     }
     let overrides = try Safeguard.all(in: form)
     return try await redirect(visit, askingAgainAt: decision) {

@@ -176,10 +176,10 @@ private struct EventFilter {
       return (nil, host.name)
     case .hostAbandoned(let host, _), .hostLocked(let host), .hostUnlocked(let host, _), .hostLockRefused(let host, _):
       return (nil, host)
-    case .runStarted, .featureUsed, .placesResolved, .runCopied, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
+    case .runStarted, .retired, .placesResolved, .runCopied, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
       .rewindStarted, .rewindEnded, .resultsKept, .locksTaken, .stopRequested, .overridden, .filesRead, .waitEnded,
       .scopeEntered, .scopeLeftOut, .groupResolved, .batchesFixed, .itemsFixed, .rollbackStarted,
-      .rollbackEnded, .driftIgnored, .rollbackHalted, .scopeReopened, .noReturnOverridden, .adopted:
+      .rollbackEnded, .rollbackHalted, .scopeReopened, .noReturnOverridden, .adopted:
       return (nil, nil)
     }
   }

@@ -147,7 +147,7 @@ extension ResumeCommand {
   @MainActor private func problems(of review: CorrectionReview, _ manner: WatchedRun.Manner)
     async throws(CommandError) -> [AdoptionProblem]
   {
-    guard review.problems.isEmpty, !ignoreDrift,
+    guard review.problems.isEmpty,
       try !override.safeguards(of: "resume").contains(.replacedHost),
       let hosts = review.adoption?.hostsToRecognize, !hosts.isEmpty
     else { return review.problems }

@@ -24,8 +24,7 @@ extension ResumeCommand {
   /// The options that `otherOptions` leaves out.
   private var decisions: [String] {
     let flags: [(String, Bool)] = [
-      ("--adopt", edits.adopt), ("--rewind", edits.rewind), ("--ignore-drift", ignoreDrift),
-      ("--yes", consent.confirmsAll),
+      ("--adopt", edits.adopt), ("--rewind", edits.rewind), ("--yes", consent.confirmsAll),
     ]
     let options: [(String, [String])] = [
       ("--rewind-to", edits.rewindTo.map { [$0] } ?? []), ("--rerun", decided.rerun),

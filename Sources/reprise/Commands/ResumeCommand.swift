@@ -52,8 +52,6 @@ struct ResumeCommand: Command {
       valueName: "mark"))
   var seen: String?
   @OptionGroup var override: OverrideOption
-  @Flag(help: "Override all those safeguards but the last five. Prefer --override.")
-  var ignoreDrift = false
   @Flag(help: "One JSON object per event (\(Documents.json)).") var json = false
   @OptionGroup(title: HelpSection.common) var answers: AnswerOptions
   @OptionGroup(title: HelpSection.hosts) var limit: LimitOption
@@ -139,7 +137,7 @@ struct ResumeCommand: Command {
     let resumeOptions = GivenOptions(
       rerun: decided.rerun.map { TaskName($0) }, accepted: decided.accept.map { TaskName($0) }, approved: decided.approve,
       skippedRollbacks: decided.skipRollback.map { TaskName($0) },
-      ignoresDrift: ignoreDrift, overrides: overrides, only: only?.sorted(), without: without.hosts,
+      overrides: overrides, only: only?.sorted(), without: without.hosts,
       seen: corrects ? nil : seen, correction: correction, mayRepeatChanges: consent.confirmsAll)
     let resumed: Result<RunSession, ResumeProblem>
     do {
@@ -251,7 +249,7 @@ struct ResumeCommand: Command {
   /// The process that drives a run can be told to leave hosts behind, but takes no other option.
   private var asksNothingElse: Bool {
     [decided.rerun, decided.accept, decided.approve, decided.skipRollback, override.given].allSatisfy(\.isEmpty) && answers.presets.isEmpty
-      && !corrects && !ignoreDrift && !json && driving.expectedEvents == nil
+      && !corrects && !json && driving.expectedEvents == nil
   }
 
   /// The run to resume. Without a name it is the last active run, if that is resumable and was
@@ -338,7 +336,6 @@ private struct GivenOptions: Sendable {
   var accepted: [TaskName]
   var approved: [String]
   var skippedRollbacks: [TaskName]
-  var ignoresDrift: Bool
   var overrides: Set<Safeguard>
   var only: [String]?
   var without: [String]
@@ -372,7 +369,6 @@ private struct GivenOptions: Sendable {
       if paths.count != 1 { resumeOptions.unclear = (name, paths) }
       resumeOptions.approved += paths
     }
-    resumeOptions.ignoresDrift = ignoresDrift
     resumeOptions.overrides = overrides
     resumeOptions.only = only
     return resumeOptions

@@ -21,7 +21,6 @@ package struct EffectCommand: Sendable, CustomStringConvertible {
     if verb == .cancel { return words }
     if verb == .resume, runbook != nil { words.append("--adopt") }
     if agrees || verb == .rollback { words.append("--yes") }
-    if options.ignoresDrift { words.append("--ignore-drift") }
     if passesNoReturn { words.append("--past-point-of-no-return") }
     let lists = [
       ("--without", options.without), ("--limit", options.only ?? []),
@@ -49,8 +48,7 @@ package struct EffectCommand: Sendable, CustomStringConvertible {
     case .run:
       RunOpening(
         beginning: RunDescription(
-          id: "sim", runbook: EffectRunbook.name, title: nil, operator: "test", machine: "here",
-          leavesNotes: true),
+          id: "sim", runbook: EffectRunbook.name, title: nil, operator: "test", machine: "here"),
         in: state, overrides: options.overrides, by: opener)
     case .resume: try? RunOpening(resuming: state, options, by: opener)
     case .rollback:

@@ -134,7 +134,7 @@ struct SimulatedRewinds: RewindVenue {
     case "run":
       let description = RunDescription(
         id: "sim", runbook: RewindRunbook.name, title: nil, operator: "test", machine: "here",
-        leavesNotes: true, limit: runbook.limit)
+        limit: runbook.limit)
       return RunOpening(
         beginning: description, in: state, overrides: options.overrides, by: opener(state))
     case "rollback":

@@ -11,7 +11,7 @@ struct ActionList {
     let options =
       DecisionOption.list(
         [
-          .resume(ignoresDrift: false), .resumeOnAllHosts, .resume(ignoresDrift: true), .stop,
+          .resume, .resumeOnAllHosts, .resumeAnyway, .stop,
           .cancel,
           .rollback(pastPointOfNoReturn: false), .rollback(pastPointOfNoReturn: true), .close,
         ], view) + links
@@ -32,7 +32,7 @@ struct ActionList {
   private var links: Markup {
     let words = view.words
     var links: [Markup] = []
-    if view.available.contains(.resume(ignoresDrift: false)),
+    if view.available.contains(.resume),
       view.reader.roles.isSuperset(of: InputCorrection.roles),
       !view.state.plan.inputs.isEmpty
     {

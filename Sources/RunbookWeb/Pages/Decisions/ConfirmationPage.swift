@@ -81,7 +81,7 @@ struct ConfirmationPage {
     case .rewind:
       let offer = option.decision.rewindOffer(for: view.summary, view.state)
       return offer.map { Markup.lines(CorrectionText($0, commands: Commands()).lines) } ?? ""
-    case .resume: return FailureCards(view: view).drift
+    case .resume, .resumeAnyway: return FailureCards(view: view).drift
     case .stop, .accept, .resumeOnAllHosts: return ""
     }
   }

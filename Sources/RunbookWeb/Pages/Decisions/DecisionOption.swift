@@ -42,9 +42,9 @@ struct DecisionOption {
   func form(overriding further: [Safeguard] = []) -> Markup {
     let style = isDestructive ? "danger primary" : isRecommended ? "primary" : ""
     // "Resume anyway" overrides what its explanation names, and nothing else.
-    let overrides = (decision.option == .ignoreDrift ? view.state.offeredOverrides : []) + further
+    let overrides = (decision == .resumeAnyway ? view.state.offeredOverrides : []) + further
     let fields =
-      decision.fields.filter { $0.0 != RunDecision.Option.ignoreDrift.field }
+      decision.fields.filter { $0.0 != RunDecision.Option.anyway.field }
       + (overrides.isEmpty ? [] : [("override", overrides.map(\.rawValue).joined(separator: ","))])
     let hidden = fields.map { Markup.hidden($0.0, $0.1) }
     // These decisions start a process that runs steps. A rollback reads only the secrets that it needs.
@@ -70,8 +70,8 @@ struct DecisionOption {
   /// It may lose work or repeat a change, so it needs a confirmation.
   private var isDestructive: Bool {
     switch decision {
-    case .stop, .accept, .resumeOnAllHosts: false
-    case .resume(let ignoresDrift): ignoresDrift
+    case .stop, .accept, .resume, .resumeOnAllHosts: false
+    case .resumeAnyway: true
     case .cancel, .rollback, .close, .rerun, .skipRollback, .without, .continueWithout, .rewind:
       true
     }
@@ -79,7 +79,7 @@ struct DecisionOption {
 
   /// Resuming is the obvious next step, unless a question or a doubt has to be decided first.
   private var isRecommended: Bool {
-    decision == .resume(ignoresDrift: false) && view.state.question == nil
+    decision == .resume && view.state.question == nil
       && view.state.doubts.allSatisfy(\.doubt.mayBeRunning)
   }
 }
@@ -108,7 +108,7 @@ extension RunDecision.Option {
   /// The name of the form field that asks for the option with the value `yes`.
   var field: String {
     switch self {
-    case .ignoreDrift: "ignore_drift"
+    case .anyway: "anyway"
     case .allHosts: "all_hosts"
     case .repeatIrreversible: "repeat_irreversible"
     case .pastPointOfNoReturn: "past_point_of_no_return"

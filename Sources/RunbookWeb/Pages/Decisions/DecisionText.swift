@@ -27,7 +27,7 @@ struct DecisionText {
             "Tue ses actions en cours. Ses changements restent ; reprise et retour arrière restent possibles."
           )
         )
-      case .resume(ignoresDrift: false): Self.resume(view)
+      case .resume: Self.resume(view)
       case .resumeOnAllHosts:
         (
           words("Resume on all hosts", "Reprendre sur tous les hôtes"),
@@ -36,7 +36,7 @@ struct DecisionText {
             "Continue aussi sur les hôtes hors de la limite \(view.state.limitWords.joined(separator: ", "))."
           )
         )
-      case .resume(ignoresDrift: true):
+      case .resumeAnyway:
         (
           words("Resume anyway", "Reprendre malgré tout"),
           view.state.offeredOverrides.map { "\(words.effect(ofOverriding: $0)) (\($0.rawValue))" }

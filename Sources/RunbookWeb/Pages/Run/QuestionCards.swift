@@ -86,7 +86,7 @@ struct QuestionCards {
     var yes: Markup =
       "\(step.askedValue == nil ? words("Approve", "Approuver") : words("Answer", "Répondre"))"
     var resume: Markup = ""
-    if view.available.contains(.resume(ignoresDrift: false)), state.plan.promptedSecrets.isEmpty {
+    if view.available.contains(.resume), state.plan.promptedSecrets.isEmpty {
       yes += "<span class=\"and-resume\"> \(words("and resume", "et reprendre"))</span>"
       resume = """
         \(Markup.hidden("may_resume", "yes"))<label data-key="resume"><input type="checkbox" name="resume" value="yes" checked> \
