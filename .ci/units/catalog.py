@@ -26,7 +26,8 @@ LONGEST = (
 ALONE = r"\.(Memory|Survivor|Descendant)Tests"
 # What the journal promises holds for both databases.
 BOTH_DATABASES = (
-    r"RunbookJournalTests\.(Append|Archive|HeldLocks|History|Output|Ownership|Snapshot|Told)Tests"
+    r"RunbookJournalTests\."
+    r"(Append|Archive|HeldLocks|History|Migration|Output|Ownership|Snapshot|Told)Tests"
 )
 # Hosts differ (lab/host). make soak runs these suites on every kind…
 ON_HOSTS = (

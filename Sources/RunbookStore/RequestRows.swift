@@ -29,7 +29,6 @@ enum RequestRows {
       (word, step, comment) = ("approve", text(asked, mark: mark), said)
     case .deny(let asked, let said, let mark):
       (word, step, comment) = ("deny", text(asked, mark: mark), said)
-    // Earlier versions ignore the comment of a cancel.
     case .cancelSeen(let watermark): (word, step, comment) = ("cancel", nil, String(watermark))
     case .cancel: (word, step, comment) = ("cancel", nil, nil)
     case .stop: (word, step, comment) = ("stop", nil, nil)
@@ -43,8 +42,7 @@ enum RequestRows {
     return id
   }
 
-  /// `STEP@MARK#BATCH`. Earlier versions may leave out the batch. They take the mark for a host, which they
-  /// ignore.
+  /// `STEP@MARK#BATCH`: the syntax of a task, with the mark in the host's place.
   private static func text(_ asked: Instance, mark: String?) -> String {
     TaskID(asked.path + (mark.map { "@" + $0 } ?? ""), batch: asked.batch).description
   }

@@ -3,6 +3,10 @@ import RunbookEngine
 
 /// The tables by version, in SQLite's dialect; `PostgresSQL` translates them. Never change a released
 /// version: add a migration step after it.
+///
+/// The version also covers events and plans. A program refuses a later one, so it never misreads a field that it
+/// does not know. An owner that was running during a migration still appends in its own format, and uses its own
+/// tables: a step may add to them, but must not change or drop any.
 enum Schema {
   /// The newest version, which this program reads and writes; stored as SQLite's `user_version`.
   static let version = steps.count
@@ -42,7 +46,7 @@ enum Schema {
     try db.first(sql) { try $0.int(0) } ?? 0
   }
 
-  static let steps = [version1, version2, version3]
+  static let steps = [version1, version2, version3, version4]
 
   private static let version1 = """
     -- What a run began with; never changed afterwards. description, plan, sources and binding are
@@ -178,4 +182,28 @@ enum Schema {
     ) STRICT;
     CREATE TABLE archived (id TEXT PRIMARY KEY, archive INTEGER NOT NULL) STRICT, WITHOUT ROWID;
     """
+
+  /// Earlier releases created these two tables on first use.
+  private static let version4: String = """
+    -- Texts that the processes of one state share, such as how far each schedule has come.
+    CREATE TABLE IF NOT EXISTS setting (name TEXT PRIMARY KEY, value TEXT NOT NULL) STRICT;
+
+    -- The state of a long run after one of its events, in parts (`SnapshotRows`).
+    CREATE TABLE IF NOT EXISTS snapshot (
+      run INTEGER NOT NULL REFERENCES run (number) ON DELETE CASCADE,
+      part INTEGER NOT NULL,
+      sequence INTEGER NOT NULL,
+      checksum BLOB NOT NULL,
+      body BLOB NOT NULL,
+      PRIMARY KEY (run, part)
+    ) STRICT;
+    """
+}
+
+extension Database {
+  /// A state that can only be read is not migrated, so it may lack the tables of later versions.
+  func hasTable(_ name: String) throws -> Bool {
+    if self is PostgresDatabase { return try PostgresSchema.owner(of: name, self) != nil }
+    return try first("SELECT 1 FROM sqlite_schema WHERE name = ?", name) { _ in true } ?? false
+  }
 }

@@ -3,9 +3,6 @@ import RunbookEngine
 
 /// The table `setting`: texts that the processes of one state share, such as how far each schedule has come.
 extension DatabaseStore {
-  private static let settings: OptionalTable = OptionalTable(
-    name: "setting", columns: "name TEXT PRIMARY KEY, value TEXT NOT NULL")
-
   package func setting(_ name: String) async throws(JournalError) -> String? {
     try await read { db in try Self.setting(name, db) }
   }
@@ -14,25 +11,19 @@ extension DatabaseStore {
     _ name: String, old: String?, new: String
   ) async throws(JournalError) -> Bool {
     try await write { db in
-      if db is PostgresDatabase { try OptionalTable.lockPostgres(db) }
-      try Self.settings.create(db)
+      if db is PostgresDatabase { try PostgresSchema.lock(db) }
       guard try Self.setting(name, db) == old else { return false }
-      try Self.set(name, to: new, db)
+      try db.run(
+        """
+        INSERT INTO setting (name, value) VALUES (?, ?)
+        ON CONFLICT (name) DO UPDATE SET value = excluded.value
+        """, name, new)
       return true
     }
   }
 
-  private static func set(_ name: String, to value: String, _ db: any Database) throws {
-    try settings.create(db)
-    try db.run(
-      """
-      INSERT INTO setting (name, value) VALUES (?, ?)
-      ON CONFLICT (name) DO UPDATE SET value = excluded.value
-      """, name, value)
-  }
-
   static func setting(_ name: String, _ db: any Database) throws -> String? {
-    guard try settings.exists(db) else { return nil }
+    guard try db.hasTable("setting") else { return nil }
     return try db.first("SELECT value FROM setting WHERE name = ?", name) { try $0.text(0) }
   }
 }

@@ -13,16 +13,8 @@ enum SnapshotRows {
   /// The bytes in one row. The database makes two copies of a row while it writes it.
   private static let partSize: Int = 128 << 10
 
-  private static let table: OptionalTable = OptionalTable(
-    name: "snapshot",
-    columns: """
-      run INTEGER NOT NULL REFERENCES run (number) ON DELETE CASCADE, part INTEGER NOT NULL,
-      sequence INTEGER NOT NULL, checksum BLOB NOT NULL, body BLOB NOT NULL, PRIMARY KEY (run, part)
-      """)
-
   static func replace(with body: [UInt8], at head: ChainHead, _ db: any Database) throws {
     guard let run = head.number, let checksum = checksum(body, after: head.hash) else { return }
-    try table.create(db)
     try db.run("DELETE FROM snapshot WHERE run = ?", run)
     for (part, start) in stride(from: 0, to: body.count, by: partSize).enumerated() {
       try db.run(
@@ -32,7 +24,7 @@ enum SnapshotRows {
   }
 
   static func read(run: Int, _ db: any Database) throws -> StoredSnapshot? {
-    guard try table.exists(db) else { return nil }
+    guard try db.hasTable("snapshot") else { return nil }
     let first: (sequence: Int, event: [UInt8], checksum: [UInt8], size: Int)? = try db.first(
       """
       SELECT snapshot.sequence, event.hash, snapshot.checksum,

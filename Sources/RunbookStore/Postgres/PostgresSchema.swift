@@ -8,7 +8,7 @@ enum PostgresSchema {
   /// - Throws: `newerVersion`.
   static func migrate(_ db: any Database, _ place: String) throws {
     // A second process waits here, then finds the migration done.
-    try db.run("SELECT pg_advisory_xact_lock(\(Schema.applicationID))")
+    try lock(db)
     let found = try version(db)
     if found == Schema.version { return }
     guard found <= Schema.version else {
@@ -23,8 +23,8 @@ enum PostgresSchema {
       try db.run("INSERT INTO reprise.version (number) VALUES (0)")
     }
     // Other machines may log in as other members of the role that owns the tables.
-    if found > 0, let owner = try OptionalTable.quotedPostgresOwner(db) {
-      try db.run("SET LOCAL ROLE \(owner)")
+    if found > 0, let role = try owner(of: "version", db)?.escaping(["\"": "\"\""]) {
+      try db.run("SET LOCAL ROLE \"\(role)\"")
     }
     for step in Schema.steps[found...] {
       for statement in PostgresSQL.statements(step) { try db.run(statement) }
@@ -32,6 +32,21 @@ enum PostgresSchema {
     if found == 0 { try db.run(PostgresSQL.leases) }
     if found < 3 { try db.run(PostgresSQL.leaseIndex) }
     try db.run("UPDATE version SET number = ?", Schema.version)
+  }
+
+  /// Makes other machines wait here until the caller's transaction ends.
+  static func lock(_ db: any Database) throws {
+    try db.run("SELECT pg_advisory_xact_lock(\(Schema.applicationID))")
+  }
+
+  /// The role that owns the table; nil if there is no such table.
+  static func owner(of table: String, _ db: any Database) throws -> String? {
+    try db.first(
+      """
+      SELECT CAST(tableowner AS TEXT) FROM pg_tables
+      WHERE schemaname = 'reprise' AND CAST(tablename AS TEXT) = ?
+      """, table
+    ) { try $0.text(0) }
   }
 
   /// 0 where there are no tables.
