@@ -263,8 +263,7 @@ package struct ExchangeBuilder {
       case .tcp:
         probe.script.text = ReachScript.tcp(variable: target(stage, position))
       case .http(_, let status, let says):
-        let script = check.isNegated && says != nil ? ReachScript.httpBody : ReachScript.http
-        probe.script.text = script(target(stage, position), status)
+        probe.script.text = ReachScript.http(variable: target(stage, position), status: status)
         probe.says = says.map {
           (state.asSeen(by: id) ?? state).text($0, for: id, environment: step.environment)
         }

@@ -97,11 +97,6 @@ enum ReachScript {
     """
   }
 
-  /// For `not … says`, which searches standard output after status 1 too: only the body of a good answer goes there.
-  static func httpBody(variable: String, status: Int) -> String {
-    "exec 3>&1 >&2\n" + http(variable: variable, status: status) + " >&3"
-  }
-
   /// `host:port`, `[address]:port` into `$reach_host` and `$reach_port`.
   private static let split = """
     reach_port=${target##*:}

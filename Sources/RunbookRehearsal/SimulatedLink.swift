@@ -257,9 +257,10 @@ final class SimulatedLink: HostLink {
     case 1: answer = .doesNotHold
     default: answer = .cannotTell
     }
-    let searchesFailures: Bool = probe.isNegated && probe.stage != .unless
-    if let says = probe.says, answer == .holds || answer == .doesNotHold && searchesFailures {
+    if let says = probe.says, answer == .holds {
       answer = result.output.contains(says) ? .holds : .doesNotHold
+    } else if probe.says != nil, probe.isNegated, !result.output.isEmpty {
+      answer = .cannotTell
     }
     if probe.isNegated {
       if answer == .holds {

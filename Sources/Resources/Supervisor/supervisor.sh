@@ -1106,8 +1106,12 @@ _judge() {
     _code=126
     return
   fi
-  # `not … says` must not pass a guard or check if the text is printed before an exit with 1.
-  case $_code:${1:+$2} in 0:* | 1:[rc]1) _answer=h ;; 1:*) _answer=d ;; esac
+  case $_code in 0) _answer=h ;; 1) _answer=d ;; esac
+  # Under `not … says`, only a silent 1 is an answer, as from pgrep. Any output then is a complaint, as from a docker
+  # without its daemon, and that it lacks the text proves nothing.
+  case $_code:${1:+$2} in
+    1:?1) if [ -s "$_printed" ] || [ -s "$_complained" ] || [ "$_mark" = - ]; then _answer=c; fi ;;
+  esac
   if [ "$1" ] && [ "$_answer" = h ]; then
     _has_text "$_printed" "$1" && return
     _answer=d
@@ -1115,8 +1119,7 @@ _judge() {
     [ "$_mark" != - ] || _reason="its output was lost: $(_why)"
     _measure "$_printed"
     [ "$_output_size" -le 1048576 ] || _reason='`says` searches only the first MiB of its output'
-    # After status 1, that stream has the tool's complaint, which often repeats a name.
-    if [ "$_reason$_code" = 0 ] && _has_text "$_complained" "$1"; then
+    if [ ! "$_reason" ] && _has_text "$_complained" "$1"; then
       _reason='the text is on standard error: add 2>&1'
       # A no must not let an action run, or a guard pass.
       case $2 in [rc]0) return ;; esac

@@ -14,8 +14,6 @@ package struct ForecastRow: Hashable, Sendable {
   package var emptySource: String?
   /// The outputs in a question whose values are known already.
   package var knownOutputs: [String: String] = [:]
-  /// A `not … says` holds, although its failing command may have printed the text.
-  package var mayOverlookText: Bool = false
 
   package init(
     task: TaskID, verdict: Prediction, found: ProbeAnswer? = nil, change: FileChange? = nil,

@@ -188,7 +188,8 @@ final class HostConnections {
     if hasForgotten(host, facts) {
       return run.stop(
         .forgotten(run: run.state.description?.id ?? "", host: host.name ?? "this machine"),
-        .stateUnusable("\(host.name ?? "this machine") has nothing left of the run", isForgotten: true))
+        .stateUnusable(
+          "\(host.name ?? "this machine") has nothing left of the run", isForgotten: true))
     }
     keepPlace(of: host, facts)
     run.record(

@@ -70,12 +70,7 @@ package struct Forecaster: Sendable {
     }
     await hosts.close()
     var forecast = Forecast()
-    let overlooking: Set<TaskID> = await prober.mayOverlookText
-    forecast.items = consensus.rows.map { row in
-      var row: ForecastRow = row
-      row.mayOverlookText = overlooking.contains(row.task)
-      return row
-    }
+    forecast.items = consensus.rows
     let chosen: Set<Target> = Set(forecast.items.map(\.task.target))
     forecast.unreachable = await hosts.unreachable.filter { host, _ in
       chosen.contains(host)

@@ -27,8 +27,6 @@ actor TaskProber {
   private var replies: [Question: HostInquiry.Reply] = [:]
   private var exchangeCount: Int = 0
   private var readingOfAllSecrets: Task<Void, Never>?
-  /// The tasks with a `not … says` that held despite its text.
-  private(set) var mayOverlookText: Set<TaskID> = []
 
   init(hosts: ForecastHosts, vault: SecretVault, files: (any LocalFiles)?) {
     self.hosts = hosts
@@ -157,11 +155,6 @@ actor TaskProber {
     let text = source?.listing == nil ? await uploadedText(path, size: source?.digest.size) : nil
     var reply = try await ask(
       builder.questions(for: id, key: "", localText: text, listing: source?.listing), for: id)
-    defer {
-      if reply.answers.contains(where: { state.mayOverlookText($0, of: id) }) {
-        mayOverlookText.insert(id)
-      }
-    }
     if step.changesHost, reply.end.verdict == .complete {
       var row = ForecastRow(task: id, verdict: .wouldRun)
       if step.hasFile, let answer = reply.answers.last {

@@ -59,7 +59,7 @@ struct CheckText {
   /// Its status has decided a `says`, so the output may well show the wanted text.
   private static func hasFailedToSay(_ check: Check, _ answer: ProbeAnswer) -> Bool {
     guard case .code(_, .some) = check.subject else { return false }
-    return !check.isNegated && answer.status == 1 && answer.answer == .doesNotHold
+    return answer.status == 1 && answer.answer == (check.isNegated ? .cannotTell : .doesNotHold)
   }
 
   /// The check's text without backticks and without a leading `not`, which the caller adds.
@@ -101,9 +101,6 @@ struct CheckText {
       parts[0] += ": only 0 is yes, and only 1 is no"
     }
     if Self.hasFailedToSay(check, answer) { parts[0] += ": `says` needs 0" }
-    if case .code(_, .some) = check.subject, check.isNegated, answer.status == 1, answer.answer == .doesNotHold {
-      parts[0] += ", searched all the same"
-    }
     // The HTTP status was as expected, so the body decided.
     if case .http(_, _, .some) = check.subject, answer.status == 0 { parts = ["the body"] }
     if let duration = answer.duration { parts.append(DurationText.of(duration)) }

@@ -58,14 +58,14 @@ package struct ClosingText {
   package var linesForObserver: [Line] {
     guard situation.status == .ended(.succeeded) else { return status }
     return results + StillChangedText(changed: situation.stillChanged, state: state).remainders
-      + UnsearchedText(state: state).lines + leftBehind.lines + LockText(state).lines + copied
+      + leftBehind.lines + LockText(state).lines + copied
   }
 
   private func lines(ended outcome: RunOutcome) -> [Line] {
     if let record = state.description?.notStarted { return [Line("Nothing was started: " + record.reason)] }
     // A closed run names its unfinished actions with their hosts.
     return (outcome == .closed ? leftBehind.survivors + leftBehind.hosts : leftBehind.lines)
-      + UnsearchedText(state: state).lines + lines(of: outcome) + LockText(state).lines + copied
+      + lines(of: outcome) + LockText(state).lines + copied
   }
 
   private var copied: [Line] {
@@ -194,7 +194,7 @@ package struct ClosingText {
   private func lines(stopped reason: StopReason) -> [Line] {
     switch reason {
     case .superseded, .queued, .copied: ending(reason)
-    default: leftBehind.lines + UnsearchedText(state: state).lines + ending(reason)
+    default: leftBehind.lines + ending(reason)
     }
   }
 

@@ -82,7 +82,8 @@ package enum RunDecision: Hashable, Sendable {
   package var task: TaskName? {
     switch self {
     case .accept(let task), .rerun(let task), .skipRollback(let task), .rewind(let task, _): task
-    case .stop, .cancel, .resume, .resumeAnyway, .resumeOnAllHosts, .rollback, .close, .without, .continueWithout:
+    case .stop, .cancel, .resume, .resumeAnyway, .resumeOnAllHosts, .rollback, .close, .without,
+      .continueWithout:
       nil
     }
   }

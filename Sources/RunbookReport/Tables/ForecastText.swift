@@ -142,7 +142,6 @@ package struct ForecastText {
     if isAway(one), isAway(other) { return true }
     return one.verdict == other.verdict && one.change == other.change && said(one) == said(other)
       && remedy(one) == remedy(other) && one.knownOutputs == other.knownOutputs
-      && one.mayOverlookText == other.mayOverlookText
   }
 
   private func isAway(_ row: ForecastRow) -> Bool {
@@ -185,7 +184,6 @@ package struct ForecastText {
     var lines: [Line] = []
     if let said = said(row) { lines.append(Detail.found.line(said)) }
     if let remedy = remedy(row) { lines.append(Detail.toDo.line(remedy)) }
-    if row.mayOverlookText { lines += UnsearchedText.inForecast }
     return lines
   }
 
@@ -393,7 +391,6 @@ package struct ForecastText {
       case .unknown(let reason): $0.fields(("reason", reason.text), ("found", said(row)), ("verdict", "unknown"))
       case .noAnswer(let reason): $0.fields(("reason", reason), ("verdict", "noAnswer"))
       }
-      $0.fields(("mayOverlookText", row.mayOverlookText ? true : nil))
       $0.fields(("pointOfNoReturn", index.step(row.task.step)?.pointOfNoReturn?.reason))
       if let change = row.change {
         $0.fields(

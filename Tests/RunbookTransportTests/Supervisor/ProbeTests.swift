@@ -26,6 +26,9 @@ struct ProbeTests {
         (.ask(.check, "true", isNegated: true), .doesNotHold),
         (.ask(.check, "exit 2", isNegated: true), .cannotTell),
         (.ask(.check, "echo x", says: "y", isNegated: true), .holds),
+        (.ask(.check, "exit 1", says: "y", isNegated: true), .holds),
+        (.ask(.check, "echo x; exit 1", says: "y", isNegated: true), .cannotTell),
+        (.ask(.check, "echo x >&2; exit 1", says: "y", isNegated: true), .cannotTell),
       ]
       for (number, (item, expected)) in cases.enumerated() {
         let ended = try await station.exchange("\(number)", [item])
