@@ -31,7 +31,7 @@ python_in_member() {
     python_in_image "$@"
   fi
 }
-ask_patroni() { python_in_member query --rest-port "$rest_port" "$@"; }
+ask_patroni() { python_in_member query "$@"; }
 # Runs a PostgreSQL client in the container, as the superuser or as PGUSER.
 client() { site_program in_container_as_client client superuser "$@"; }
 

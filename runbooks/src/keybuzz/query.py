@@ -62,7 +62,6 @@ def load(path: str) -> Json:
 def main(argv: list[str]) -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--config", default="/etc/patroni/patroni.yml")
-    parser.add_argument("--rest-port", type=int, default=0)
     parser.add_argument("query", choices=["status", "pause", "leader"])
     parser.add_argument("peers", nargs="*", help="addresses; default: this member")
     options = parser.parse_args(argv)
@@ -70,7 +69,7 @@ def main(argv: list[str]) -> None:
         settings = load(options.config)
     except (OSError, ValueError) as error:
         sys.exit(f"{options.config} : {error}")
-    api = RestApi(settings, options.rest_port)
+    api = RestApi(settings)
     peers = options.peers or [api.address]
     queries: dict[str, Callable[[], str]] = {
         "status": lambda: "\n".join(status_line(api, address) for address in peers),

@@ -42,8 +42,6 @@ def main(argv: list[str]) -> None:
     parser.add_argument("service", help="the facts from the service manager, as JSON")
     parser.add_argument("config")
     parser.add_argument("since", type=int, help="older log lines are ignored")
-    parser.add_argument("--rest-port", type=int, default=0)
-    parser.add_argument("--raft-port", type=int, default=0)
     parser.add_argument("--peers", nargs="*", default=[], help="addresses with the same REST port")
     parser.add_argument("--brief", action="store_true", help="only what the overview needs")
     options = parser.parse_args(argv)
@@ -81,7 +79,7 @@ def examine(options: argparse.Namespace, log: list[str], service: str) -> Facts:
     if not data.is_absolute():
         raise ValueError("a relative data_dir is not supported")
     environment = {**member.login(), "LC_ALL": "C"}
-    api = member.api(options.rest_port)
+    api = member.api()
     add_configuration(facts, settings)
     add_installation(facts, settings)
     facts.answered(CONFIGURATION, OUTCOMES)
@@ -107,7 +105,7 @@ def examine(options: argparse.Namespace, log: list[str], service: str) -> Facts:
         add_wal(facts, data, environment, scan=False)
         return facts
     add_network(
-        facts, settings, dcs.members, site_addresses(facts.raft_partners, api.port, options)
+        facts, settings, dcs.members, site_addresses(facts.raft_partners, api.port, options.peers)
     )
     leads = facts.get(lambda f: f.state == "running" and f.role != "replica")
     is_missing = not leads and facts.get(Facts.replication) != "streaming"
@@ -167,11 +165,8 @@ def add_server(
         facts.connections = holders(titles(data))
 
 
-def site_addresses(
-    partners: tuple[str, ...], rest_port: int, options: argparse.Namespace
-) -> list[str]:
+def site_addresses(partners: tuple[str, ...], rest_port: int, peers: list[str]) -> list[str]:
     """Raft's partners and the peers that the caller names. The DCS may not list them."""
-    addresses = [split_address(partner, 0) for partner in partners]
-    endpoints = [(address, options.raft_port or port) for address, port in addresses]
-    endpoints += [(address, rest_port) for address in options.peers]
+    endpoints = [split_address(partner, 0) for partner in partners]
+    endpoints += [(address, rest_port) for address in peers]
     return [f"{address}:{port}" for address, port in endpoints]
