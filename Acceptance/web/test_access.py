@@ -35,9 +35,7 @@ ROUTES = {
     ("GET", "/favicon.ico"): (204,) * 6,
     ("GET", "/language/fr"): (303,) * 6,
     ("GET", "/enter/SECRET"): (401, 401, 303, 303, 303, 303),
-    **{
-        ("GET", path): LIST for path in "/ /metrics /api/runs /api/v1/runs /api/v1/runbooks".split()
-    },
+    **{("GET", path): LIST for path in "/ /metrics /api/v1/runs /api/v1/runbooks".split()},
     **{("GET", f"{root}/schedules"): LIST for root in ("", "/api/v1")},
     **{("POST", f"/api/v1/schedules/nightly/{name}"): write(200) for name in ("pause", "resume")},
     **{("POST", f"/schedules/nightly/{name}"): write(303) for name in ("pause", "resume")},
@@ -61,7 +59,6 @@ ROUTES = {
         )
     },
     **{("POST", f"/run/RUN/{name}"): write(303) for name in DECISIONS},
-    **{("GET", f"/api/run/RUN{path}"): READ for path in ("", "/history", "/events")},
     **{("GET", f"/api/v1/runs/RUN{path}"): READ for path in ["", *RESOURCES]},
     # The writer gets as far as the check of the revision.
     **{("POST", f"/api/v1/runs/RUN/{name}"): write(409) for name in DECISIONS},

@@ -114,12 +114,11 @@ class RollbackBlocks(unittest.TestCase):
     def test_the_history_has_its_steps_only_once_they_have_run(self):
         def kinds():
             rows = map(json.loads, place.reprise("history", run, "--json").splitlines())
-            lines = map(json.loads, web.send("GET", f"/api/run/{run}/history").text.splitlines())
-            found, *served = (
+            found, served = (
                 [row["kind"] for row in source if row.get("step") == "change/undo/restore"]
-                for source in (rows, lines, web.items(f"/runs/{run}/history"))
+                for source in (rows, web.items(f"/runs/{run}/history"))
             )
-            self.assertEqual(served, [found, found])
+            self.assertEqual(served, found)
             self.assertEqual("restore" in web.send("GET", f"/run/{run}/history").text, bool(found))
             return found
 

@@ -33,7 +33,6 @@ package struct WebApplication: Sendable {
     RunListRoutes(runs: runs, launcher: launcher, inputs: ListedInputs(store: store)).register(
       on: guests)
     StartRoutes(runs: runs, launcher: launcher).register(on: guests)
-    APIRoutes(runs: runs).register(on: guests.group("api"))
     MetricsRoutes(runs: runs).register(on: guests)
 
     let run = guests.group("run/:run").add(middleware: RunAccess(runs: runs, redirects: true))

@@ -11,7 +11,6 @@ package enum TestPlan {
       NameTable(meanings: ["db": .group("db")])
     ]
     plan.groups = [GroupDeclaration(id: "db", name: "db", selection: .names([]), origin: origin)]
-    plan.leavesFailedHostsOut = true
     plan.body = body
     return plan
   }

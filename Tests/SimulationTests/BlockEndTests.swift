@@ -199,14 +199,13 @@ struct BlockEndTests {
     #expect(intents.suffix(4) == ["work/out", "work/restart", "work/restart", "work/out"])
   }
 
-  /// Only a plan that excludes no hosts applies a file whose rollback is still due.
-  @Test(arguments: [(nil, "work/apply"), (true, "work/inner/bad")] as [(Bool?, String)])
-  func aPhaseAppliesAgainWhenAResumeFinishesTheRollbackOfABlockInIt(_ excludes: Bool?, _ before: String) async throws {
+  @Test
+  func aPhaseAppliesAgainWhenAResumeFinishesTheRollbackOfABlockInIt() async throws {
     let fleet = SimulatedFleet { host, script, before in
       SimulatedFleet.Result(
         status: ["bad", "undo"].contains(script) && host == "db2" && before == 0 ? 1 : 0)
     }
-    var runbook = try TestRunbook(
+    let runbook = try TestRunbook(
       """
       phase work {
         on failure continue
@@ -218,12 +217,11 @@ struct BlockEndTests {
         apply `load`
       }
       """, hosts: 2)
-    runbook.plan.leavesFailedHostsOut = excludes
     let simulation = Simulation(runbook.plan, binding: runbook.binding, fleet: fleet)
     for _ in 1...2 { #expect(try await simulation.drive() == .ended(.failed)) }
     let started = await simulation.journal.facts.compactMap { fact in
       if case .attemptStarted(let id, _) = fact.event, id.host == "db1" { id.step } else { nil }
     }
-    #expect(started.suffix(3) == [before, "work/inner/conf", "work/apply"])
+    #expect(started.suffix(3) == ["work/inner/bad", "work/inner/conf", "work/apply"])
   }
 }

@@ -27,34 +27,6 @@ struct HeldTests {
     await simulation.journal.crash(at: nil)
   }
 
-  @Test func aQuestionBesideAFailureIsAskedAgainByAResume() async throws {
-    var runbook = try TestRunbook(
-      """
-      step base on db { run `base` check `look-base` lasting rollback `undo-base` }
-      first of {
-        phase one {
-          on failure continue
-          step pre on db { run `one/pre` rollback `undo-pre` }
-          parallel {
-            step bad on db { run `one/bad` no rollback "a test" }
-            step ask { confirm "go on?" }
-          }
-        }
-        phase two { step other on db { run `two/other` no rollback "a test" } }
-      }
-      """, hosts: 1)
-    // The language can't say this: only plans of earlier versions still ask after the failure.
-    runbook.plan.leavesFailedHostsOut = nil
-    let fleet = fleet(failing: ["one/bad"])
-    let simulation = Simulation(runbook.plan, binding: runbook.binding, fleet: fleet)
-    for _ in 0..<3 { #expect(try await simulation.drive() == .stopped(.waitingForPerson)) }
-    #expect(fleet.started["undo-pre@db1"] == nil && fleet.started["two/other@db1"] == nil)
-    var resumeOptions = ResumeOptions()
-    resumeOptions.approved = ["one/ask"]
-    #expect(try await simulation.drive(resumeOptions) == .ended(.succeeded))
-    #expect(fleet.started["undo-pre@db1"] == 1 && fleet.started["two/other@db1"] == 1)
-  }
-
   @Test func aDriftHoldsBackRetriesAndReruns() async throws {
     for isInterrupted in [false, true] {
       let runbook = """

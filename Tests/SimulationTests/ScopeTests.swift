@@ -174,13 +174,6 @@ struct ScopeTests {
     #expect(try await simulation.drive() == .ended(.failed))
     #expect(broken.started.keys.filter { !$0.hasPrefix("guard") } == [])
     #expect(await simulation.state.tasks[TaskID("y", host: "db2")]?.outcome == .done)
-
-    // The language can't say this: plans of earlier versions go on everywhere.
-    var old = try TestRunbook(runbook)
-    old.plan.leavesFailedHostsOut = nil
-    let earlier = Simulation(old.plan, binding: old.binding, fleet: fleet(failing: ["guard"]))
-    #expect(try await earlier.drive() == .ended(.failed))
-    #expect(await earlier.state.tasks[TaskID("change", host: "db2")]?.outcome == .done)
   }
 
   /// A phase that goes on after failures, and a step after it; `db2` does not answer.

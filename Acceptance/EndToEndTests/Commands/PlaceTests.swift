@@ -114,7 +114,7 @@ struct PlaceTests {
     _ = try await place.shell("mkdir -p own/parts own/examples/parts")
     try place.write("own/examples/parts/deep.runbook", "part deep() { step c { check `true` } }")
     #expect(
-      try await place.reprise("--version").text.wholeMatch(of: /reprise \d+\.\d+\.\d+( \([0-9a-f]+ of \d{4}-\d\d-\d\d\))?\n/) != nil)
+      try await place.reprise("--version").text.wholeMatch(of: /reprise \d+\.\d+\.\d+(-dev)?( \([0-9a-f]+ of \d{4}-\d\d-\d\d\))?\n/) != nil)
     try place.write(
       "own/hello.runbook",
       "runbook hello \"Built in\" { use more(text: \"x\") step a { run `true` no rollback \"a test\" } }"

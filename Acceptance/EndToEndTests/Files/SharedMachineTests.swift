@@ -292,20 +292,14 @@ struct SharedMachineTests {
       export reprise_locks="of $PWD" reprise_who=somebody
       cat \(actions)/files.sh \(actions)/lock.sh > lock.sh; chmod 755 . lock.sh
       key=$(printf %s "$reprise_locks" | cksum | tr ' ' -)
-      trap 'rm -f /var/tmp/reprise-lock-$key /var/tmp/reprise-locks/$key' EXIT
+      trap 'rm -f /var/tmp/reprise-lock-$key' EXIT
       try() { sh -euc ". ./lock.sh; reprise_$2" > said 2>&1 && echo "$1 $2" || echo "$1 no $2"; }
       other() { su -s /bin/sh nobody -c "reprise_holder=other sh -euc '. ./lock.sh; reprise_$1'" \\
         > said 2>&1 && echo "other $1" || echo "other no $1"; }
       export reprise_holder=mine
       try mine lock; try mine lock; other lock; grep -c 'of root' said; other unlock; try mine unlock
       other lock; try mine lock; grep -c 'of nobody' said; other unlock
-      # An earlier version holds it, and then it was this very run.
-      made=; [ -d /var/tmp/reprise-locks ] || { made=yes; mkdir -m 1777 /var/tmp/reprise-locks; }
-      printf 'old\\nof it\\nan old run\\n' > /var/tmp/reprise-locks/$key
-      try mine lock; grep -c 'held by an old run' said
-      reprise_holder=old; try old lock; try old unlock
-      ls /var/tmp/reprise-locks/$key /var/tmp/reprise-lock-$key 2> /dev/null || echo none
-      [ -z "$made" ] || rmdir /var/tmp/reprise-locks
+      ls /var/tmp/reprise-lock-$key 2> /dev/null || echo none
       """)
     #expect(
       result.text == """
@@ -319,10 +313,6 @@ struct SharedMachineTests {
         mine no lock
         1
         other unlock
-        mine no lock
-        1
-        old lock
-        old unlock
         none
 
         """)

@@ -52,9 +52,11 @@ struct WebServerTests {
       "", "/step?step=work", "/history", "/report", "/graph", "/output?task=work",
       "/download?task=work",
     ]
-    var statuses = ["/": 200, "/metrics": 200, "/api/runs": 200, "/start": 403, "/start/work": 403]
+    var statuses = [
+      "/": 200, "/metrics": 200, "/api/v1/runs": 200, "/start": 403, "/start/work": 403,
+    ]
     for path in pages { statuses["/run/\(id)\(path)"] = 200 }
-    for path in ["", "/history", "/events"] { statuses["/api/run/\(id)\(path)"] = 200 }
+    for path in ["", "/history", "/events"] { statuses["/api/v1/runs/\(id)\(path)"] = 200 }
     for path in ["/nothing", "/run/nothing", "/run/nothing/events"] { statuses[path] = 404 }
     for (path, status) in statuses {
       #expect(try await page.get(path, of: "").status == 401, "\(path)")

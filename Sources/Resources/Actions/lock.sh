@@ -11,9 +11,6 @@
 
 reprise_newline='
 '
-# Earlier versions kept locks in this directory, owned by the first user to create it. Locks there are still
-# honoured and released. If the directory exists, new locks are taken there as well.
-reprise_old_locks=/var/tmp/reprise-locks
 
 reprise_each_lock() {
   rest=$reprise_locks$reprise_newline
@@ -55,7 +52,6 @@ reprise_is_free() {
 
 reprise_lock_one() {
   file=/var/tmp/reprise-lock-$key
-  reprise_is_free "$reprise_old_locks/$key"
   (umask 022 && printf '%s\n%s\n%s\n' "$reprise_holder" "$lock" "$reprise_who" > "./${file##*/}")
   touch -t "$(reprise_far_future)" "./${file##*/}" 2> /dev/null || :
   reprise_sync "./${file##*/}"
@@ -69,18 +65,13 @@ reprise_lock_one() {
       exit 1
     fi
   fi
-  if [ -d "$reprise_old_locks" ] && [ ! -L "$reprise_old_locks" ]; then
-    mv -- "./${file##*/}" "./$key"
-    ln -- "./$key" "$reprise_old_locks/" 2> /dev/null || reprise_is_free "$reprise_old_locks/$key"
-  fi
 }
 
 reprise_unlock_one() {
-  for file in "/var/tmp/reprise-lock-$key" "$reprise_old_locks/$key"; do
-    if reprise_read_lock "$file" && [ "$holder" = "$reprise_holder" ]; then
-      rm -f -- "$file" || failed=1
-    fi
-  done
+  file=/var/tmp/reprise-lock-$key
+  if reprise_read_lock "$file" && [ "$holder" = "$reprise_holder" ]; then
+    rm -f -- "$file" || failed=1
+  fi
 }
 
 # Calls $1 for each lock, inside a private directory that no other user can write to.

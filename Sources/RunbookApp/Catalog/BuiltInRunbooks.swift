@@ -15,7 +15,7 @@ package enum BuiltInRunbooks {
 
   /// The version number and, in a release build, the commit and its date.
   package static var version: String {
-    "1.3.0" + (files["version"].map { " (\(String(decoding: $0, as: UTF8.self)))" } ?? "")
+    "2.0.0-dev" + (files["version"].map { " (\(String(decoding: $0, as: UTF8.self)))" } ?? "")
   }
 
   /// The content of an embedded file; nil for any other path.

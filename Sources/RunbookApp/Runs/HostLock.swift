@@ -11,7 +11,7 @@ package struct HostLock: Hashable, Sendable {
   /// The account that owns the file, unless that is the one that has logged in.
   package let otherAccount: String?
 
-  private static let files: String = "/var/tmp/reprise-lock-* /var/tmp/reprise-locks/*"
+  private static let files: String = "/var/tmp/reprise-lock-*"
 
   /// Those that runs with this id hold.
   package static func all(of run: String, on host: HostInquiry) async throws(TransportError)

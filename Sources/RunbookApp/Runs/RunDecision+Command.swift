@@ -41,7 +41,8 @@ extension RunDecision {
   func obeysOverrideFiles(in state: RunState) -> Bool {
     switch self {
     case .rollback(let isPast): !isPast
-    case .resume, .resumeAnyway, .resumeOnAllHosts, .accept, .rerun, .skipRollback: state.isRollbackHalted
+    case .resume, .resumeAnyway, .resumeOnAllHosts, .accept, .rerun, .skipRollback:
+      state.isRollbackHalted
     case .stop, .cancel, .close, .continueWithout, .rewind: false
     case .without(_, let decision): decision.obeysOverrideFiles(in: state)
     }

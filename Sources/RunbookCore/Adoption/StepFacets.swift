@@ -197,7 +197,7 @@ struct StepFacets {
   private func files(in table: NameTable, mentionedBy words: Set<String>) -> [Facet] {
     plan.directories(in: table) { name in
       words.contains(name)
-        || table.callers(of: name, wordsOfShell: []).contains { $0.isEmpty || words.contains($0) }
+        || table.callers(of: name).contains { $0.isEmpty || words.contains($0) }
     }
     .sorted { $0.key < $1.key }
     .flatMap { name, directory in directory.files.map { Facet("$\(name)/\($0.path)", $0.text) } }

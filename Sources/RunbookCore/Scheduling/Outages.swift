@@ -39,8 +39,6 @@ extension RunState {
   /// on any host). Read-only steps continue everywhere. A phase with an action is excluded as a whole,
   /// because its steps depend on each other.
   package mutating func isExcluded(_ node: Int, batch: [Int], on host: String? = nil) -> Bool {
-    // Older plans continue on all hosts.
-    guard plan.leavesFailedHostsOut ?? false else { return false }
     if outages().isEmpty { return false }
     var acts = index[node].acts
     var piece: Instance?
@@ -240,7 +238,6 @@ extension RunState {
   /// The tasks that an outage kept from starting, in reading order. A step without tasks is
   /// listed as a whole.
   package var excludedTasks: [TaskID] {
-    guard plan.leavesFailedHostsOut ?? false else { return [] }
     var state = self
     if state.outages().isEmpty { return [] }
     let instances = Dictionary(grouping: steps) { $0.key.path }

@@ -25,9 +25,7 @@ extension RunState {
   /// - Parameter statement: only the blocks before this one count.
   mutating func outage(in scope: Instance, before statement: Int = .max) -> Outage {
     var outage = outages()[scope] ?? Outage()
-    guard plan.leavesFailedHostsOut == true, let node = index.node(named: scope.path) else {
-      return outage
-    }
+    guard let node = index.node(named: scope.path) else { return outage }
     if let known = cache.outages?.atStatements[scope]?[statement] { return known }
     // Statements are asked for in order, so the previous one is usually known.
     let earlier = index[node].children.prefix { $0 < statement }

@@ -5,7 +5,7 @@ extension RunState {
   ///
   /// - Parameter hasFailed: false if the statement has ended without the hosts that an outage excludes.
   mutating func leavesQuestionUnasked(_ node: Int, batch: [Int], hasFailed: Bool) -> Bool {
-    guard plan.leavesFailedHostsOut ?? false, index[node].acts else { return false }
+    guard index[node].acts else { return false }
     for question in index.questions where index.contains(node, question) {
       guard case .step(let step) = index[question].kind, !hasFailed || step.onFailure != .continue
       else { continue }

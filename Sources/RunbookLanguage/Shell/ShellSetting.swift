@@ -1,7 +1,6 @@
 /// The shell of code without a `#!` line, as `shell is` selects it.
 ///
-/// It is lowered into each piece's interpreter and a preamble to the `shell` declarations. Every
-/// release reads both, so a stored plan runs the same under an older one.
+/// It is lowered into each piece's interpreter and a preamble to the `shell` declarations.
 enum ShellSetting: Sendable {
   case sh, bash, loginBash
 

@@ -17,6 +17,4 @@ extension Limits {
   /// Shared equally. Of a stream with more than its share, the end is shown.
   package static let stepLogBytes: Int = 512 << 10
   package static let stepLogLines: Int = 10_000
-  package static let apiRuns: Int = 1000
-  package static let apiEvents: Int = 10_000
 }

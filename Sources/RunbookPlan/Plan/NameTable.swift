@@ -19,8 +19,7 @@ package struct NameTable: Codable, Hashable, Sendable {
   /// The `shell` declarations in scope, prepended to every piece of shell code.
   package var shell = ""
   /// For each input, secret, output or directory, the `shell` functions that mention it, directly or through calls.
-  /// "" means a mention outside any function, which reaches all shell code. Nil in older plans: there every
-  /// function counts as called. Plans up to f26babda list no inputs.
+  /// "" means a mention outside any function, which reaches all shell code. Plans of 1.1.0 list no inputs.
   package var shellCallers: [String: [String]]?
   /// The variables that `shell NAME from file` declares.
   package var shellTexts: [String]?
@@ -38,10 +37,7 @@ package struct NameTable: Codable, Hashable, Sendable {
   }
 
   /// The `shell` functions that mention `name`, directly or through calls.
-  package func callers(of name: String, wordsOfShell: Set<String>) -> [String] {
-    guard let shellCallers else { return wordsOfShell.contains(name) ? [""] : [] }
-    return shellCallers[name] ?? []
-  }
+  package func callers(of name: String) -> [String] { shellCallers?[name] ?? [] }
 }
 
 /// The names that a piece of code can read: those that appear in it as words, and those in the `shell`
@@ -49,15 +45,12 @@ package struct NameTable: Codable, Hashable, Sendable {
 package struct Mentions {
   private let table: NameTable
   private let words: Set<String>
-  private let wordsOfShell: Set<String>
   private let isShell: Bool
 
   package init(in code: Code, _ table: NameTable) {
     self.table = table
     words = SecretFlow.words(of: code.text)
     isShell = code.isShell
-    wordsOfShell =
-      code.isShell && table.shellCallers == nil ? SecretFlow.words(of: table.shell) : []
   }
 
   package func contains(_ name: String) -> Bool {
@@ -65,7 +58,7 @@ package struct Mentions {
   }
 
   func isInFunctions(_ name: String) -> Bool {
-    table.callers(of: name, wordsOfShell: wordsOfShell).contains { $0.isEmpty || words.contains($0) }
+    table.callers(of: name).contains { $0.isEmpty || words.contains($0) }
   }
 
   /// The mentioned secrets, keyed by the name that the code uses.

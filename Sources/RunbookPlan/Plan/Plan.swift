@@ -22,9 +22,6 @@ package struct Plan: Codable, Hashable, Sendable {
   /// What `shell NAME from directory` brings. Nil if there is none.
   package var directories: [CodeDirectory]?
   package var onFailure: FailurePolicy = .stop
-  /// Under `on failure continue`, a failed host is excluded from further actions. Nil in older plans, which
-  /// continue on all hosts.
-  package var leavesFailedHostsOut: Bool?
   /// A host that has given no value is missed: in `$NAME_by_host`, and by a `where`. Nil in older plans, whose
   /// outputs have no defaults to say that they can do without it.
   package var missesSilentHosts: Bool?
@@ -38,7 +35,7 @@ package struct Plan: Codable, Hashable, Sendable {
     secrets: [SecretDeclaration] = [], groups: [GroupDeclaration] = [],
     locks: [LockDeclaration] = [], reports: [ReportDeclaration] = [],
     receivers: [ReceiverDeclaration]? = nil, environments: [NameTable] = [],
-    onFailure: FailurePolicy = .stop, leavesFailedHostsOut: Bool? = nil, body: [Statement] = [],
+    onFailure: FailurePolicy = .stop, body: [Statement] = [],
     questions: [InventoryQuestion] = []
   ) {
     self.name = name
@@ -54,7 +51,6 @@ package struct Plan: Codable, Hashable, Sendable {
     self.receivers = receivers
     self.environments = environments
     self.onFailure = onFailure
-    self.leavesFailedHostsOut = leavesFailedHostsOut
     self.body = body
     self.questions = questions
   }

@@ -55,7 +55,6 @@ package struct SecretFlow: Sendable {
   /// Indexed by the numbers stored in `functions`.
   private var functionMentions: [[Mention]] = []
   private var tables: [NameTable] = []
-  private var shellWords: [Set<String>] = []
   /// The names under which each output is read. Built when the first secret output is found.
   private var readers: [OutputSlot: [Reader]]?
 
@@ -129,13 +128,7 @@ package struct SecretFlow: Sendable {
   // MARK: - Finding out
 
   private mutating func prepare(_ plan: Plan) {
-    var wordsOfShell: [String: Set<String>] = [:]
-    for table in plan.environments {
-      let known =
-        table.shellCallers != nil
-        ? [] : wordsOfShell[table.shell] ?? Self.words(of: table.shell)
-      wordsOfShell[table.shell] = known
-      shellWords.append(known)
+    for _ in plan.environments {
       words.append(WordTable())
       shellMentions.append([])
       functions.append(WordTable())
@@ -152,7 +145,7 @@ package struct SecretFlow: Sendable {
   private mutating func add(_ word: String, _ mention: Mention, to environment: Int) {
     words[environment].add(word, mentions.count)
     mentions.append(mention)
-    let callers = tables[environment].callers(of: word, wordsOfShell: shellWords[environment])
+    let callers = tables[environment].callers(of: word)
     for caller in callers {
       if caller.isEmpty {
         shellMentions[environment].append(mention)

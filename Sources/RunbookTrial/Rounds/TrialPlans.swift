@@ -73,7 +73,7 @@ extension Plan {
       case .parallel, .group: return statement
       }
     }
-    (plan.locks, plan.reports, plan.onFailure, plan.leavesFailedHostsOut) = ([], [], .continue, nil)
+    (plan.locks, plan.reports, plan.onFailure) = ([], [], .continue)
     return plan
   }
 

@@ -175,8 +175,6 @@ enum LimitsPage {
     \(Limits.timelineLanes) longest steps in the timeline |
     | A step's combined log | \(Limits.stepLogStreams) output streams, \
     \(bytes: Limits.stepLogBytes), \(Limits.stepLogLines) lines |
-    | `/api/runs` | the latest \(Limits.apiRuns) and all open runs |
-    | `/api/run/ID/events` | \(Limits.apiEvents) per request |
 
     ## Processes that a timeout cannot find
 
