@@ -203,7 +203,7 @@ package struct ClosingText {
     case .answered: return failures + owed + last("stopped", ", and has its answer. To continue now:  ")
     case .rewound: return owed + last("has rewound", ". To continue with the edited runbook:  ")
     case .blackout(let blackout):
-      let lead = blackout.safeguards == [.laterRuns] ? "To see which" : "To continue when it is open"
+      let lead = blackout.isAboutOtherRuns ? "To see which" : "To continue when it is open"
       return failures + owed + alternatives + last("stopped", ": \(blackout.reason). \(lead):  ")
     case .detached where situation.next.main == .resumeOnAllHosts:
       let hosts = Words.list(state.deferredHosts)

@@ -117,7 +117,7 @@ package struct Commands: Hashable, Sendable {
   /// A `resume` or `rollback` that the runbook suggests, with the flags that it can't know.
   func completing(_ command: String) -> String { command + stateFlags + hostFlags }
 
-  func close(_ run: String) -> String { "reprise close \(run)" + stateFlags + hostFlags }
+  package func close(_ run: String) -> String { "reprise close \(run)" + stateFlags + hostFlags }
 
   package func gc() -> String { "reprise gc" + stateFlags + hostFlags }
 

@@ -145,7 +145,7 @@ struct ApproveCommand: Command {
   /// Returns true if the answer has come while the run's environment is closed, or after later runs.
   @MainActor private func tellBlackout(_ run: RunSummary, _ store: any RunStore) async throws -> Bool {
     guard case .stopped(.blackout(let blackout)) = try await store.summary(of: run.id).state else { return false }
-    let next = blackout.safeguards == [.laterRuns] ? "To see which" : "When it is open"
+    let next = blackout.isAboutOtherRuns ? "To see which" : "When it is open"
     let lead = Line("Run \(run.id) does not continue: \(blackout.reason). \(next):  ")
     Output.error.write(lead.ending(with: common.commands.resume(try await store.state(of: run.id))).rendered(common.errorStyle))
     return true
