@@ -53,7 +53,9 @@ reprise_list_running_in_base() (
 
 # Reads the claims in the run's directory $1, and the notes of survivors beside them (supervisor.sh).
 reprise_is_at_work() {
-  for _claim in "$1"/*/*.c; do
+  for _claim in "$1"/*/*.[cw]; do
+    # Until there is a claim, the wrapper may be asking `require` or `unless`, and then starts the action.
+    case $_claim in *.w) if [ -e "${_claim%w}c" ]; then continue; fi ;; esac
     { read -r _status && read -r _pid _start _ _ _wrapper _; } 2> /dev/null < "$_claim" || continue
     [ -z "$_status" ] || continue
     if reprise_is_alive "$_pid.$_start" || reprise_is_alive "$_wrapper"; then return 0; fi
