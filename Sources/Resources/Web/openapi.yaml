@@ -379,7 +379,7 @@ paths:
                   minItems: 1
                   description: As `reprise resume --override`; needs the role `force`
                   items:
-                    enum: [lasting-check, moved-role, missed-step, reinstalled-host, replaced-host, rollback-lock, lost-copy, skipped-guard, short-list, later-runs, window, freeze]
+                    enum: [lasting-check, moved-role, missed-step, reinstalled-host, replaced-host, rollback-lock, lost-copy, skipped-guard, short-list, later-runs, overlap, temporary-change, window, freeze]
                 secrets: {$ref: "#/components/schemas/Secrets"}
                 allHosts: {type: boolean, description: Drop the `--limit` of the last resume}
                 without: {$ref: "#/components/schemas/Without"}
@@ -416,7 +416,7 @@ paths:
                   minItems: 1
                   description: As `reprise rollback --override`; needs the role `force`
                   items:
-                    enum: [reinstalled-host, rollback-lock, lost-copy, later-runs]
+                    enum: [reinstalled-host, rollback-lock, lost-copy, later-runs, overlap, temporary-change]
                 secrets: {$ref: "#/components/schemas/Secrets"}
                 without: {$ref: "#/components/schemas/Without"}
       responses: *decided
@@ -458,7 +458,7 @@ paths:
                 seen: {$ref: "#/components/schemas/Revision"}
                 task: {$ref: "#/components/schemas/Task"}
                 repeatIrreversible: {type: boolean, description: "Run the `no rollback` steps in the way again. Without it, such a step refuses the rewind."}
-                override: {type: array, minItems: 1, items: {enum: [later-runs, window, freeze]}}
+                override: {type: array, minItems: 1, items: {enum: [later-runs, overlap, temporary-change, window, freeze]}}
                 secrets: {$ref: "#/components/schemas/Secrets"}
       responses: *decided
   /runs/{run}/continue:
@@ -549,7 +549,7 @@ components:
             required: [seen, task]
             additionalProperties: false
             properties:
-              override: {type: array, minItems: 1, items: {enum: [later-runs, window, freeze]}}
+              override: {type: array, minItems: 1, items: {enum: [later-runs, overlap, temporary-change, window, freeze]}}
               secrets: {$ref: "#/components/schemas/Secrets"}
               seen: {$ref: "#/components/schemas/Revision"}
               task: {$ref: "#/components/schemas/Task"}
@@ -586,7 +586,7 @@ components:
       description: |
         400 `invalidRequest`, `invalidFilter`; 401 `unauthorized`; 403 `forbidden`, `notApprover`; 404 `notFound`;
         409 `stale`, `notAvailable`, `notAsked`, `invalidValue`, `invalidInput`, `invalidRunbook`, `keyReused`,
-        `lockHeld`, `blackout`, `laterRuns`, `newerVersion`, `notStarted`; 413 `tooLarge`; 429 `tooManyRequests`, with `Retry-After`; 500 `internal`; 503 `unavailable`.
+        `lockHeld`, `blackout`, `collision`, `laterRuns`, `newerVersion`, `notStarted`; 413 `tooLarge`; 429 `tooManyRequests`, with `Retry-After`; 500 `internal`; 503 `unavailable`.
       content:
         application/json:
           schema:
@@ -614,7 +614,7 @@ components:
     StartOverride:
       type: array
       minItems: 1
-      items: {enum: [skipped-guard, short-list, window, freeze]}
+      items: {enum: [skipped-guard, short-list, overlap, temporary-change, window, freeze]}
       description: As `reprise run --override`; needs the role `force`
     Digest:
       type: string
