@@ -47,7 +47,7 @@ def test_other_text_on_standard_error_changes_nothing(desk):
 
 
 GUARDED = 'step s { %s not %s says "%s" run `touch ran` rollback `true` }'
-NO_DAEMON = "`{ echo cannot connect to the daemon >&2; exit 1; } %s`"
+NO_DAEMON = "`(echo cannot connect to the daemon >&2; exit 1) %s`"
 
 
 @pytest.mark.parametrize("form", ["require", "unless"])
