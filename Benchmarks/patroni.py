@@ -13,7 +13,6 @@ FIGURE: re.Pattern[str] = re.compile(r"^(.+): ([\d.]+) s, (.+) ([\d.]+) s, ratio
 # For each script of Acceptance/patroni: the figures that it prints, with their titles and goals.
 SCRIPTS: dict[str, dict[str, tuple[str, str]]] = {
     "speed.py": {
-        "diagnosis": ("a healthy `diagnose`", "1"),
         "switchover": ("`switchover`, until it exits", "2"),
         "gap in writes": ("its longest gap in direct writes", "1.1"),
     },

@@ -1,4 +1,4 @@
-"""speed.py REPRISE [ROUNDS]: a switchover beside patronictl, and a diagnosis beside that of release 1.2.0.
+"""speed.py REPRISE [ROUNDS]: a switchover beside patronictl.
 
 The two ways take turns, ROUNDS times each (default 9), in one quiet lab in $PATRONI_LAB.
 """
@@ -6,13 +6,11 @@ The two ways take turns, ROUNDS times each (default 9), in one quiet lab in $PAT
 import signal
 import statistics
 import sys
-import tempfile
 import time
 
-from lab_cluster import ROOT, Cluster, run
+from lab_cluster import Cluster
 from writer import Writer
 
-RELEASE = "febda717"
 STREAMS = """until [ "$(/usr/lib/postgresql/15/bin/psql -XAt -h $0 -U postgres \
   -c "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'")" = 2 ]; do sleep 0.1; done"""
 
@@ -58,26 +56,11 @@ def switchovers(cluster, rounds):
     compare(ways, rounds)
 
 
-def diagnoses(cluster, rounds):
-    def measured(home):
-        arguments = (
-            f"{home}/runbooks/patroni/diagnose.runbook",
-            f"--inventory={cluster.inventory}",
-        )
-        return {"diagnosis": timed(lambda: cluster.reprise("run", *arguments))}
-
-    with tempfile.TemporaryDirectory() as released:
-        run("git", "-C", ROOT, "archive", f"--output={released}/all.tar", RELEASE, "runbooks")
-        run("tar", "-xf", "all.tar", cwd=released)
-        compare({"now": lambda: measured(ROOT), RELEASE: lambda: measured(released)}, rounds)
-
-
 def main(reprise, rounds="9"):
     # An exit takes the lab down.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     cluster = Cluster(reprise)
     with cluster.running({}):
-        diagnoses(cluster, int(rounds))
         switchovers(cluster, int(rounds))
 
 

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 from served import HERE, REPRISE, ROOT, ServedTest
 
-PREVIOUS_RELEASE = "febda717"
+PREVIOUS_RELEASE = "bb1162c0"
 
 
 def previous_package():

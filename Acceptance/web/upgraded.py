@@ -36,6 +36,11 @@ def reprise(words):
     return shell(f"runuser -l reprise -c 'reprise {words}'")
 
 
+def listed(run):
+    """Each release lists the other fields of an event in its own shape."""
+    return [(one["time"], one["event"]) for one in ada.items(f"/runs/{run['run']}/events")]
+
+
 POLICY.unlink(missing_ok=True)
 shell("dpkg -i /mnt/previous/*.deb && install -d -o reprise /var/lib/reprise/runbooks")
 previous = reprise("--version")
@@ -53,7 +58,7 @@ for name, state in STATES.items():
     shell(f"runuser -l reprise -c 'echo old >{name}.conf'")
     started = ada.start(RUNBOOKS[name], name=name, asks=str(name == "asking").lower())
     runs[name] = ada.wait(started, state)
-    events[name] = ada.items(f"/runs/{runs[name]['run']}/events")
+    events[name] = listed(runs[name])
 
 # apt refuses a package that does not sort after the installed one.
 restart("apt-get install --yes --no-install-recommends /mnt/*.deb")
@@ -78,7 +83,7 @@ for name, run in runs.items():
     ada.wait(run, "succeeded")
     assert (HOME / f"{name}.ran").read_text() == "slow\nlast\n", name
     assert reprise(f"logs {run['run']} slow") == "before\nafter", name
-    assert ada.items(f"/runs/{run['run']}/events")[: len(events[name])] == events[name], name
+    assert listed(run)[: len(events[name])] == events[name], name
     assert (HOME / f"{name}.conf").read_text().strip() == "new", name
     reprise(f"rollback {run['run']} --yes")
     assert (HOME / f"{name}.conf").read_text() == "old\n", name

@@ -15,7 +15,8 @@ struct StoredLoopTests {
     let preview = try await place.reprise("rollback", "loop", "--dry-run")
     #expect(preview.text.contains("it is gone"), "\(preview.text)")
     // The host's state directory is not part of the fixture.
-    let resumed = try await place.reprise("resume", "loop", "--answer", "count=2", "--override", "reinstalled-host")
+    let resumed = try await place.reprise(
+      "resume", "loop", "--answer", "count=2", "--override", "reinstalled-host")
     #expect(resumed.status == 0, "\(resumed.text) \(resumed.errorText)")
     let logs = try await place.reprise("logs", "loop")
     #expect(logs.text == "each | a b\neach | c\ncross | h1\nafter | CHG-1 2\n")

@@ -156,7 +156,9 @@ package struct EffectTrial {
       command.agrees = true
       command.options.skippedRollbacks += state.tasks { round > 2 && cannotBeUndone($0, in: state) }
         .map { TaskName($0.id.description) }
-      if round > 3 { command.options.overrides.formUnion(Safeguard.ofOneCommand.union([.missedStep])) }
+      if round > 3 {
+        command.options.overrides.formUnion(Safeguard.ofOneCommand.union([.missedStep]))
+      }
       try await perform(command)
     }
     if !isOver { report.findings.append("the run does not end") }

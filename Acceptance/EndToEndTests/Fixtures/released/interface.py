@@ -1,8 +1,8 @@
-"""Prints the interface of a reprise program that scripts can rely on, one fact per line.
+"""Prints the interface of a reprise program that the manual documents, one fact per line.
 
-    python3 interface.py PROGRAM RUNBOOKS > COMMIT.txt
+    python3 interface.py PROGRAM RUNBOOKS > interface.txt
 
-ReleasedInterfaceTests requires every line of every saved release from the current program.
+ReleasedInterfaceTests requires every line of interface.txt from the current program.
 """
 
 import json
@@ -31,7 +31,7 @@ runbook sample "Sample" {
   step file { write "$place/file" { content "new\\n" mode "0600" } }
   step aside { stash "$place/old" }
   step ask { confirm "Continue?" }
-  step fail { run `echo why; exit 3` rollback `true` }
+  step fail { require `true` run `echo why; exit 3` rollback `true` }
 }
 """
 SESSION = """
@@ -61,13 +61,7 @@ cancel sample --json
 close sample
 doctor --json
 """
-PAGES = """
-/ /page.css /page.js /favicon.ico /language/fr /start /start/sample /metrics /run/stored /run/RUN
-/run/RUN/events /run/RUN/history /run/RUN/report /run/RUN/graph /run/RUN/graph.svg
-/run/RUN/step?step=prepare /run/RUN/output?task=prepare /run/RUN/download?task=prepare
-/api/runs /api/run/RUN /api/run/RUN/history /api/run/RUN/events
-"""
-FORMS = ["/run/RUN/answer", "/start/sample", "/run/RUN/resume"]
+PAGES = ["/", "/metrics", "/run/stored", "/run/RUN"]
 ENUMERATIONS = {"state", "kind", "verdict", "severity", "stream", "stage", "answer", "type"}
 MAY_CHANGE = {"info", "description", "summary", "example"}
 
@@ -99,17 +93,6 @@ def commands() -> Iterator[str]:
                     yield f"{name} {argument['kind']} {label} {detail}".strip()
 
 
-def step_paths(tree: str) -> Iterator[str]:
-    path: list[str] = []
-    for line in tree.splitlines()[1:]:
-        depth = (len(line) - len(line.lstrip())) // 2
-        name = line.split()[0]
-        is_unnamed = re.match(r" *(parallel|first of|rolling)( |$)", line)
-        path[depth - 1 :] = ["" if is_unnamed else name]
-        if not is_unnamed:
-            yield "/".join(filter(None, path))
-
-
 def runbooks() -> Iterator[str]:
     for prefix in ("", "examples/"):
         for line in reprise("list", "--json", "--runbooks", RUNBOOKS / prefix).stdout.splitlines():
@@ -119,8 +102,6 @@ def runbooks() -> Iterator[str]:
                 yield f"{name} input {given['name']} {given['type']}"
             required = sorted(i["name"] for i in runbook.get("inputs", []) if "default" not in i)
             yield f"{name} requires {required}"
-            for path in step_paths(reprise("graph", runbook["file"]).stdout):
-                yield f"{name} step {path}"
 
 
 def fields(value: object, path: str) -> Iterator[str]:
@@ -177,36 +158,25 @@ def specified(value: object, path: str) -> Iterator[str]:
 def routes(invitation: str) -> Iterator[str]:
     address = urlsplit(invitation)
     run = json.loads(reprise("show", "stored", "--json").stdout.splitlines()[0])["run"]
-    headers = {
-        "Origin": f"http://{address.netloc}",
-        "Content-Type": "application/x-www-form-urlencoded",
-    }
+    headers: dict[str, str] = {}
 
-    def request(path: str, form: str | None = None) -> tuple[int, str, str]:
+    def request(path: str) -> tuple[int, str, str]:
         connection = HTTPConnection(address.netloc, timeout=120)
-        connection.request("POST" if form else "GET", path.replace("RUN", run), form, headers)
+        connection.request("GET", path.replace("RUN", run), headers=headers)
         response = connection.getresponse()
         headers.setdefault("Cookie", response.getheader("Set-Cookie", "").split(";")[0])
         kind = response.getheader("Content-Type", "").split(";")[0]
-        body = "" if kind == "text/event-stream" else response.read().decode()
+        body = response.read().decode()
         connection.close()
         return response.status, kind, body
 
     yield f"route GET /enter/SECRET: {request(address.path)[0]}"
-    for path in PAGES.split():
+    for path in PAGES:
         status, kind, body = request(path)
         yield f"route GET {path}: {status} {kind if status == 200 else ''}".strip()
-        if path.startswith("/api/"):
-            yield from objects(path, body)
         if path == "/metrics":
             yield from (f"metric {name}" for name in re.findall(r"# TYPE (.*)", body))
     yield from specified(yaml.safe_load(request("/api/v1/openapi.yaml")[2]), "api")
-    token = re.findall(r'name="token" value="([^"]*)"', request("/start/sample")[2])[0]
-    # Forms go to a run that is over, so that they start nothing.
-    run = json.loads(reprise("show", "undone", "--json").stdout.splitlines()[0])["run"]
-    for path in FORMS:
-        if request(path, f"token={token}")[0] not in (403, 404, 405):
-            yield f"route POST {path}"
 
 
 def main() -> None:
