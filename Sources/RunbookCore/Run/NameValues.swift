@@ -134,7 +134,7 @@ extension RunState {
     }
     var names = names(in: group, at: place)
     if hasLostHosts, batchMembers(of: group, at: place) != nil {
-      // The `rollback at end` of a batch that has lost all its hosts still needs their names.
+      // The rollback of a batch that has lost all its hosts still needs their names.
       let present = names.filter { !Participation(of: $0, in: group, self).isGone }
       if !present.isEmpty { names = present }
     }
@@ -165,11 +165,27 @@ extension RunState {
     return pool.filter { names.contains($0.name) }
   }
 
-  /// The words in an output's values, across all hosts.
+  /// The words in an output's values, across all hosts. Inside a `rolling`, the hosts of other batches have no say,
+  /// except that a value from before the `rolling` may name its own host, as a leader's does.
   package func words(of output: OutputReference, at place: Instance?) -> [String] {
-    let hosts: [String?] = output.isByHost ? binding.hosts.map { Optional($0.name) } : [nil]
-    return hosts.compactMap { value(of: output, host: $0, at: place)?.environmentText }
-      .flatMap { $0.split(whereSeparator: \.isWhitespace).map(String.init) }
+    func words(on host: String?) -> [String] {
+      let text: String = value(of: output, host: host, at: place)?.environmentText ?? ""
+      return text.split(whereSeparator: \.isWhitespace).map(String.init)
+    }
+    guard output.isByHost else { return words(on: nil) }
+    var hosts: [String] = binding.hosts.map(\.name)
+    var others: Set<String> = []
+    for batch in place.map(index.batches) ?? [] {
+      let all: [Iteration] = iterations[Instance(batch.path, batch: batch.batch.dropLast())] ?? []
+      let own: Set<String> = Set(iteration(at: batch) { _ in true }?.hosts ?? [])
+      others.formUnion(Set(all.flatMap { $0.hosts ?? [] }).subtracting(own))
+      guard output.writers.allSatisfy({ index.encloses(batch, Instance($0, batch: batch.batch)) }) else { continue }
+      let writers: Set<String> = own.union(
+        tasks(inBatch: batch.batch).filter { output.writers.contains($0.step) }.compactMap(\.host))
+      hosts = hosts.filter(writers.contains)
+      others.subtract(writers)
+    }
+    return hosts.flatMap { host in words(on: host).filter { $0 == host || !others.contains(host) } }
   }
 
   /// Finds the group's own `rolling` block first, because batch numbers are unique only within a block.
