@@ -36,6 +36,7 @@ struct RollbackBuilder {
     var exchange = past.exchange(
       attempt.key, fileGuard + [action] + checks(all: false), id, step, attempt: attempt.number,
       isUndoing: true)
+    exchange.environment = present.state.keepingDrained(exchange.environment, of: id)
     // Only the action itself hands over to the engine.
     exchange.environment["reprise_handover"] = nil
     if !fileGuard.isEmpty {
@@ -57,8 +58,10 @@ struct RollbackBuilder {
 
   func poll(_ task: TaskState, key: String) -> Exchange {
     let isSettling = if case .settling = task.undo { true } else { false }
-    return past.exchange(
+    var exchange = past.exchange(
       key, checks(all: isSettling), id, step, attempt: task.attempts.count, isUndoing: true)
+    exchange.environment = present.state.keepingDrained(exchange.environment, of: id)
+    return exchange
   }
 
   /// One probe of the files that the change has left or kept.

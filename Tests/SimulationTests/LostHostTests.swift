@@ -51,7 +51,7 @@ struct LostHostTests {
     #expect(await run.state.hostsLeftBehind.first?.changed.count == 3)
   }
 
-  @Test func aBatchWithNoHostLeftOnlyUndoesItsTemporaryChanges() async throws {
+  @Test func aBatchWithNoHostLeftDoesNothingMore() async throws {
     let (world, run) = try await ChangingWorld.losingAHost(
       """
       rolling db by 1 {
@@ -61,7 +61,7 @@ struct LostHostTests {
       }
       """)
     #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.succeeded))
-    #expect(world.log.filter { $0.contains(" db2") } == ["drain db2@local", "enable db2@local"])
+    #expect(world.log.filter { $0.contains(" db2") } == ["drain db2@local"])
     #expect(world.log.contains("verify db3@local"))
     #expect(await run.state.hostsLeftBehind.first?.notRun == [TaskID("verify", batch: [2])])
   }

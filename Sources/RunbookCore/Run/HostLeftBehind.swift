@@ -7,7 +7,7 @@ package struct HostLeftBehind: Hashable, Sendable {
   package private(set) var unknown: [TaskID] = []
   /// Tasks whose last attempt failed there, perhaps halfway.
   package private(set) var failed: [TaskID] = []
-  /// Actions that ran there and have not been undone.
+  /// Actions that ran there, and temporary changes that were made for it elsewhere, which have not been undone.
   package private(set) var changed: [TaskID] = []
   /// Its tasks that never started, and those on other machines in a batch that had no other host.
   package private(set) var notRun: [TaskID] = []
@@ -25,6 +25,8 @@ package struct HostLeftBehind: Hashable, Sendable {
           state.batchHosts(of: task.id)?.contains(name) == true
         {
           notRun.append(task.id)
+        } else if state.keepsDrained(name, task) {
+          changed.append(task.id)
         }
         continue
       }

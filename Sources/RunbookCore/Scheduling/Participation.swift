@@ -74,7 +74,7 @@ extension Participation {
       case .start:
         why.deserted(id.instance) ?? why.leftBehind(id) ?? why.removed(id) ?? why.deferred(id)
           ?? why.givenUp(id)
-      case .followUp: why.leftBehind(id) ?? why.deferred(id) ?? why.givenUp(id)
+      case .followUp: why.leftBehind(id) ?? why.drains(id) ?? why.deferred(id) ?? why.givenUp(id)
       case .recheck: why.leftBehind(id) ?? why.givenUp(id)
       case .result: why.notChosen(id) ?? Self(of: id, in: state)
       }
@@ -138,6 +138,10 @@ private struct Reasons {
   func leftBehind(_ id: TaskID) -> Participation? {
     guard !state.abandonedHosts.isEmpty else { return nil }
     return leftBehind(id.host) ?? leftBehind(state.site(of: id).name)
+  }
+
+  func drains(_ id: TaskID) -> Participation? {
+    state.keeper(ofDrain: id).map { .leftBehind(by: $0) }
   }
 
   func removed(_ host: String, from group: GroupID?) -> Participation? {

@@ -1,0 +1,62 @@
+/// A host that is left behind stays drained. Nobody knows in what state it is, so the end of a temporary change that
+/// was made for it on another machine must not put it back into service:
+///
+///     rolling web by 2 {
+///       step drain on lb { run `disable $web` rollback at end `enable $web` }
+///       step upgrade on web { … }
+///     }
+///
+/// Without web-2, `enable` gets only web-1. Without both, it does not run.
+extension RunState {
+  /// The hosts for which a temporary change was made elsewhere: its batch or, outside a `rolling`, each group that its
+  /// rollback names. Empty for any other task.
+  private func groupsDrained(by id: TaskID) -> [[String]] {
+    guard index.part(of: id.step, { $0.isUndoneAtEnd }) == true, let step = index.step(id.step)
+    else { return [] }
+    let table: NameTable = plan.environments[step.environment]
+    let reads: StepReads = StepReads(step, table, isRollback: true)
+    let groups: [[String]] =
+      batchHosts(of: id).map { [$0] }
+      ?? table.meanings.compactMap { name, meaning -> [String]? in
+        guard case .group(let group) = meaning,
+          reads.mentions(name) || reads.mentions(name + "_addresses")
+        else { return nil }
+        return names(in: group, at: id.instance)
+      }
+    return groups.filter { id.host.map($0.contains) != true }
+  }
+
+  /// Who has left behind the hosts of a temporary change that is in place; nil while one of them takes part.
+  func keeper(ofDrain id: TaskID) -> String? {
+    guard !abandonedHosts.isEmpty, tasks[id].map({ $0.outcome != nil && $0.undo == .none }) == true
+    else { return nil }
+    return groupsDrained(by: id).filter { $0.allSatisfy { abandonedHosts[$0] != nil } }.joined()
+      .compactMap { abandonedHosts[$0] }.min()
+  }
+
+  /// Whether the task is a temporary change that was made for this host, and has not been undone for it.
+  func keepsDrained(_ host: String, _ task: TaskState) -> Bool {
+    guard task.isTouched, groupsDrained(by: task.id).joined().contains(host) else { return false }
+    // The change may have ended for the other hosts of its batch since.
+    return !task.isUndoneWell || task.rollbackSkippedBy != nil
+      || tasks(inBatch: task.id.batch).contains {
+        $0.host == host && tasks[$0]?.outcome == .abandoned && !task.id.batch.isEmpty
+      }
+  }
+
+  /// The variables for a task's rollback, with the hosts that stay drained taken out of its groups.
+  package func keepingDrained(_ variables: [String: String], of id: TaskID) -> [String: String] {
+    guard !abandonedHosts.isEmpty, let step = index.step(id.step) else { return variables }
+    let kept: [String] = groupsDrained(by: id).joined().filter { abandonedHosts[$0] != nil }
+    var variables: [String: String] = variables
+    for case (let name, .group) in plan.environments[step.environment].meanings {
+      let all: [String] = variables[name]?.split(separator: " ").map(String.init) ?? []
+      let rest: [String] = all.filter { !kept.contains($0) }
+      if rest.isEmpty || rest == all { continue }
+      variables[name] = rest.joined(separator: " ")
+      variables[name + "_addresses"] =
+        rest.map { host(named: $0)?.address ?? "" }.joined(separator: " ")
+    }
+    return variables
+  }
+}

@@ -1,0 +1,42 @@
+import RunbookTestSupport
+import Testing
+
+@testable import RunbookCore
+@testable import RunbookEngine
+
+@Suite("A host that is left behind stays drained")
+struct KeptDrainTests {
+  private static let steps: String = """
+    step drain { run `drain $db` rollback at end `enable $db` }
+    step install on db { run `slow` no rollback "a test" }
+    """
+
+  @Test(
+    arguments: [
+      ("rolling db by 1", ["enable db1@local", "enable db3@local"]),
+      ("rolling db by 2", ["enable db1@local", "enable db3@local"]),
+      ("phase all", ["enable db1 db3@local"]),
+    ])
+  func onlyTheOtherHostsArePutBack(_ block: String, _ expected: [String]) async throws {
+    let (world, run) = try await ChangingWorld.losingAHost("\(block) { \(Self.steps) }")
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.succeeded))
+    #expect(world.log.filter { $0.hasPrefix("enable") } == expected)
+  }
+
+  @Test(arguments: [1, 2])
+  func theDrainIsNamedAndOutlastsARollback(batchSize: Int) async throws {
+    let (world, run) = try await ChangingWorld.losingAHost(
+      "rolling db by \(batchSize) { \(Self.steps) }")
+    _ = try await run.drive(ResumeOptions(without: ["db2"]))
+    #expect(await run.state.hostsLeftBehind.first?.changed.map(\.step) == ["drain"])
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(!world.log.contains { $0.hasPrefix("enable") && $0.contains("db2") })
+  }
+
+  @Test func aTemporaryChangeThatNamesNoHostEndsWithItsPhase() async throws {
+    let (world, run) = try await ChangingWorld.losingAHost(
+      Self.steps.replacing(" $db", with: ""))
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.succeeded))
+    #expect(world.log.last == "enable@local")
+  }
+}
