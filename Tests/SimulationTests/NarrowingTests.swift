@@ -37,7 +37,7 @@ struct NarrowingTests {
 
   @Test(arguments: skipped)
   func aSkippedStepIsNamedAndNotCounted(_ block: String) async throws {
-    let run = try limited(block.replacing("BODY", with: "check `c`") + Self.fix)
+    let run = try limited(Self.fix + block.replacing("BODY", with: "check `c`"))
     #expect(try await run.drive() == .ended(.succeeded) && world.log == ["fix@db1"])
     let state = await run.state
     let names = RunSituation(asJournaled: state).skippedByLimit

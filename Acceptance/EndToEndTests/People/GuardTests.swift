@@ -30,7 +30,9 @@ struct GuardTests {
       try write(site)
       let warning = "warning: --limit leaves no host for drain"
       #expect(try await site.reprise("plan", "work", "--limit", "h2").errorText.contains(warning))
-      let ran = try await site.reprise("run", "work", "--limit", "h2")
+      #expect(try await site.reprise("run", "work", "--limit", "h2").status == 64)
+      let ran = try await site.reprise(
+        "run", "work", "--limit", "h2", "--override", "skipped-guard")
       #expect(
         ran.status == 0 && ran.errorText.contains(warning) && site.mark("log") == "restart h2\n")
       #expect(

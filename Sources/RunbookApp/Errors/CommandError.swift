@@ -6,6 +6,8 @@ import RunbookLanguage
 package enum CommandError: Error {
   /// An option or argument makes no sense.
   case usage(String, help: String)
+  /// The same, with commands that would be accepted.
+  case usageWithWays(String, help: String, ways: [(lead: String, command: String)])
   case noSuchRunbook(String, directory: String, known: [String])
   case unreadable(path: String, reason: String, help: String)
   /// Mistakes in a runbook, its parts, its inventory or its inputs.

@@ -18,6 +18,8 @@ package struct ErrorText {
     case .mistakes(let diagnostics):
       return DiagnosticRenderer.render(diagnostics, color: style.isColored)
     case .usage(let what, let help): return text(what, help)
+    case .usageWithWays(let what, let help, let ways):
+      return text(what, help) + ways.flatMap { Line($0.lead + ":  ").ending(with: $0.command) }.rendered(style)
     case .blackout(let blackout):
       return text(blackout.reason, "nothing was started. Wait, or add" + Safeguard.flag(blackout.safeguards))
     case .unreadable(let path, let reason, let help):

@@ -48,7 +48,7 @@ package enum ExitStatus: Int32 {
 
   package init(_ error: CommandError) {
     switch error {
-    case .usage, .noSuchRunbook, .unreadable, .noSuchTask, .nothingToDecide, .noRuns: self = .usage
+    case .usage, .usageWithWays, .noSuchRunbook, .unreadable, .noSuchTask, .nothingToDecide, .noRuns: self = .usage
     // A mistake in `--input` is on the command line, not in the runbook.
     case .mistakes(let found) where found.filter(\.isError).allSatisfy(\.code.isOfInput):
       self = .usage

@@ -28,7 +28,7 @@ package struct AnswerReaders {
       let reads = step.map { $0.question == nil && isTainted(state.outputs(usedBy: $0)) } ?? false
       let tests =
         step.map {
-          $0.isGuard && $0.askedValue == nil
+          $0.isReadOnlyGuard && $0.askedValue == nil
             && Reading($0.onlyGuards, in: state).reads(outputsOf: writers)
         } ?? false
       guard decides || reads || tests else { continue }

@@ -29,10 +29,12 @@ struct DependentGuards {
       if !step.outputs.isEmpty, step.askedValue == nil { routes[step.path] = whole }
       if step.changesHost || step.question != nil {
         needed.formUnion(route(to: step.onlyGuards) ?? [])
-      } else if step.isGuard {
+      } else if step.isReadOnlyGuard {
         needed.formUnion(whole ?? [])
       }
-      if step.isGuard, step.answerers == nil { needed.formUnion(routes(toPhasesAround: step)) }
+      if step.isReadOnlyGuard, step.answerers == nil {
+        needed.formUnion(routes(toPhasesAround: step))
+      }
     }
     steps = state.index.steps.map(\.path).filter(needed.contains)
   }
@@ -72,18 +74,15 @@ struct DependentGuards {
 }
 
 extension Step {
-  /// It changes nothing, and can keep later steps from running.
-  var isGuard: Bool {
-    !changesHost && (question != nil && askedValue == nil || !requires.isEmpty || !checks.isEmpty)
-  }
-
   /// The requirements of an action. For a question also its checks and, unless it names approvers, its conditions.
   var onlyGuards: Step {
     var step = self
     (step.action, step.validate, step.apply, step.user, step.outputs) = (nil, nil, nil, nil, [])
     (step.rollback, step.builtInRollbackChecks, step.parentsMode) = (.notNeeded, nil, nil)
     if changesHost { step.checks = [] }
-    if !isGuard || answerers != nil { (step.when, step.condition, step.unless) = (nil, nil, []) }
+    if !isReadOnlyGuard || answerers != nil {
+      (step.when, step.condition, step.unless) = (nil, nil, [])
+    }
     return step
   }
 }

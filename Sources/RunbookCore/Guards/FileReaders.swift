@@ -79,7 +79,7 @@ struct FileReaders {
 
 extension Step {
   fileprivate var mayCheckFiles: Bool {
-    isGuard && group == nil && outputs.isEmpty && !codes.isEmpty
+    isReadOnlyGuard && group == nil && outputs.isEmpty && !codes.isEmpty
   }
 }
 

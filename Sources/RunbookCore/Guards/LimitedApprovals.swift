@@ -1,62 +1,41 @@
-/// Finds the guards that a `--limit` keeps from running, while a later change still runs: questions with named approvers,
-/// and any step before a point of no return. With `--limit web`, the cache is purged and the DBA is never asked:
+/// Finds the questions with named approvers that a `--limit` may keep from being asked, even if they still have a
+/// host. With `--limit web`, `busy` keeps its default, and the DBA is never asked:
 ///
-///     step go on db { confirm "May $host take the load?" by "dba" }
-///     step purge on web { run `purge` point of no return "the cache is gone" }
+///     step look on db { output busy: bool = false from `is-busy` }
+///     step go when busy { confirm "May the database take the load?" by "dba" }
+///     step purge on web { run `purge` no rollback "it is a cache" }
 package struct LimitedApprovals {
-  package typealias Skip = (guard: StepPath, change: StepPath)
-
   private let narrowing: Narrowing
   private var state: RunState { narrowing.state }
 
   package init(_ state: RunState) { narrowing = Narrowing(state) }
 
-  /// Before the run: the first guard that is sure to be skipped, and the first change that it would have guarded.
-  package var firstSkipped: Skip? {
-    first { step, change in
-      (change.pointOfNoReturn != nil || step.answerers != nil)
-        && !narrowing.isDecidedDuringRun(step)
-        && !narrowing.servesOwnBatch(step, beside: change.path) && narrowing.removes(step)
-    }
-  }
-
   /// Before the run: the first question with named approvers that may be skipped, and the first change after it.
-  package var firstAtRisk: Skip? {
-    first { step, change in step.answerers != nil && change.changesHost && mayBeSkipped(step) }
-  }
-
-  private func first(where isSkipped: (_ guard: Step, _ change: Step) -> Bool) -> Skip? {
-    guard state.binding.lost != nil else { return nil }
-    let steps = state.index.steps.filter {
-      narrowing.isDecidedDuringRun($0) && !state.omits($0.path)
-        || state.selects(nil, for: Instance($0.path)) != false
+  package var firstAtRisk: (guard: StepPath, change: StepPath)? {
+    let atRisk: [Step] = questions.filter {
+      (narrowing.isDecidedDuringRun($0) && !state.omits($0.path)
+        || state.selects(nil, for: Instance($0.path)) != false) && mayBeSkipped($0)
     }
-    for change in steps
-    where (change.changesHost || change.pointOfNoReturn != nil) && !narrowing.removes(change) {
-      let skipped = steps.first {
-        isSkipped($0, change) && state.index.follows(Instance(change.path), Instance($0.path))
-      }
+    for change in state.index.steps where change.changesHost && narrowing.mayRun(change) {
+      let skipped = atRisk.first { state.index.follows(Instance(change.path), Instance($0.path)) }
       if let skipped { return (skipped.path, change.path) }
     }
     return nil
   }
 
-  /// The guards that the run has passed over on its way to a change.
-  func skipped(before id: TaskID, _ change: Step) -> [StepPath] {
-    guard state.binding.lost != nil else { return [] }
-    let candidates =
-      change.pointOfNoReturn != nil
-      ? state.index.steps
-      : state.index.namedQuestions.compactMap { state.index.step(state.index[$0].name) }
-    return candidates.filter { step in
-      let place = Instance(step.path, batch: state.sharedBatch(of: id.instance, with: step.path))
-      guard state.index.follows(id.instance, place),
-        !narrowing.servesOwnBatch(step, beside: id.step)
-      else { return false }
-      if narrowing.removes(step), narrowing.isPassed(step) { return true }
-      return step.answerers != nil && narrowing.isDecidedDuringRun(step) && mayBeSkipped(step)
-        && !wasAsked(step, at: place)
+  /// The questions that a condition has passed over on the way to a change, perhaps because of the limit.
+  func unasked(before change: Instance) -> [StepPath] {
+    questions.filter { step in
+      let place = Instance(step.path, batch: state.sharedBatch(of: change, with: step.path))
+      return state.index.follows(change, place)
+        && !narrowing.servesOwnBatch(step, beside: change.path)
+        && narrowing.isDecidedDuringRun(step) && mayBeSkipped(step) && !wasAsked(step, at: place)
     }.map(\.path)
+  }
+
+  private var questions: [Step] {
+    guard state.binding.lost != nil else { return [] }
+    return state.index.namedQuestions.compactMap { state.index.step(state.index[$0].name) }
   }
 
   private func wasAsked(_ question: Step, at place: Instance) -> Bool {

@@ -1,7 +1,7 @@
 /// A step that ran nowhere, and that a later change may depend on.
 struct MissedStep: Codable, Hashable, Sendable {
   var path: StepPath
-  /// `missedStep` if it has lost its hosts, `skippedGuard` if `--limit` or a correction has got around it.
+  /// `missedStep` if its hosts are lost or have failed, `skippedGuard` if `--limit` or a correction has got around it.
   var safeguard: Safeguard
   /// That correction, as a count of edits.
   var correction: Int?
@@ -12,9 +12,16 @@ struct MissedStep: Codable, Hashable, Sendable {
 /// A change does not start after a missed step, until an operator overrides that by name.
 extension RunState {
   /// Why the task must not start, if it follows such steps.
-  func missingPrecondition(of id: TaskID) -> String? {
+  mutating func missingPrecondition(of id: TaskID) -> String? {
+    guard hasLostHosts || binding.isNarrowed || !outages().isEmpty, !reinstated.contains(id),
+      !cache.unhinderedSteps.contains(id.instance)
+    else { return nil }
+    if hasLostHosts, case let known = abandonedSteps { cache.abandonedSteps = known }
     let missed = missedSteps(before: id)
-    guard let safeguard = missed.first?.safeguard else { return nil }
+    guard let safeguard = missed.first?.safeguard else {
+      cache.unhinderedSteps.insert(id.instance)
+      return nil
+    }
     let names = Set(missed.filter { $0.safeguard == safeguard }.map(\.path)).sorted().map {
       "`\($0)`"
     }
@@ -23,7 +30,6 @@ extension RunState {
       ? "did not run because of "
         + (missed.contains { omits($0.path) } ? "the choice of steps" : "--limit")
       : "had no host left"
-        + (index.pointsOfNoReturn.isEmpty ? "" : ", and the run has a point of no return")
     let needed = Safeguard.allCases.filter(missed.map(\.safeguard).contains)
     return
       "\(names.joined(separator: ", ")) \(why); `resume\(Safeguard.flag(needed))` continues anyway"
@@ -31,9 +37,15 @@ extension RunState {
 
   /// The steps that the failures of `missingPrecondition` are about.
   var missedStepsShown: Set<MissedStep> {
-    guard hasLostHosts || binding.isNarrowed || lastCorrection > 0 else { return [] }
-    let failed = Dictionary(grouping: tasks.values.filter(\.hasFailed), by: \.id.instance)
-    return Set(failed.values.flatMap { obstacles(to: $0[0].id) })
+    let failed: [TaskState] = tasks.values.filter(\.hasFailed)
+    guard
+      lastCorrection > 0 || hasLostHosts || binding.isNarrowed
+        || failed.contains(where: \.hasFailedToStart)
+    else { return [] }
+    return Set(
+      Dictionary(grouping: failed, by: \.id.instance).values.flatMap {
+        obstacles(to: ($0.first(where: \.hasFailedToStart) ?? $0[0]).id)
+      })
   }
 
   /// An override waives only the steps that the operator was shown. At the start of a run, it waives all guards that
@@ -46,7 +58,9 @@ extension RunState {
   }
 
   /// Whether a change has failed because an earlier step has lost its hosts.
-  package var lacksPrecondition: Bool { missedStepsShown.contains { $0.safeguard == .missedStep } }
+  package var lacksPrecondition: Bool {
+    hasLostHosts && missedStepsShown.contains { $0.safeguard == .missedStep }
+  }
 
   /// Whether the task has failed in a way that only a person can settle. No rollback starts by itself then.
   func awaitsOperator(_ id: TaskID) -> Bool {
@@ -58,28 +72,29 @@ extension RunState {
     missedStepsShown.contains { $0.correction != nil && $0.recheck == nil }
   }
 
-  /// Whether a change has failed because `--limit` has left out its guard.
+  /// Whether a change has failed because `--limit` has left an earlier step without hosts.
   package var lacksLimitedGuard: Bool {
     missedStepsShown.contains { $0.safeguard == .skippedGuard && $0.correction == nil }
   }
 
   private func obstacles(to id: TaskID) -> [MissedStep] {
-    missedSteps(before: id) + (DueQuestions(before: id, in: self)?.bypassed ?? [])
+    (tasks[id]?.hasFailedToStart == true ? missedSteps(before: id) : [])
+      + (DueQuestions(before: id, in: self)?.bypassed ?? [])
       + [FileReaders(self).recheck(of: id)].compactMap(\.self)
   }
 
   private func missedSteps(before id: TaskID) -> [MissedStep] {
-    guard hasLostHosts || binding.isNarrowed, let step = index.step(id.step),
-      step.changesHost || step.pointOfNoReturn != nil
-    else { return [] }
-    let all =
-      (stepsWithoutHosts(before: id, step) + questionsSkippedByDefault(before: id)).map {
-        MissedStep(path: $0, safeguard: .missedStep)
-      }
-      + (LimitedApprovals(self).skipped(before: id, step) + OmittedGuards(self).guards(of: step))
-      .map {
-        MissedStep(path: $0, safeguard: .skippedGuard)
-      }
+    guard let step = index.step(id.step), step.isChange else { return [] }
+    let (hostless, place): (HostlessSteps, Instance) = (HostlessSteps(self), id.instance)
+    let gone: [StepPath] =
+      hostless.lost(before: place, step) + hostless.failed(before: place, step)
+      + questionsSkippedByDefault(before: id)
+    let narrowed: [StepPath] =
+      hostless.limited(before: place, step) + LimitedApprovals(self).unasked(before: place)
+      + OmittedGuards(self).guards(of: step)
+    let all: [MissedStep] =
+      gone.map { MissedStep(path: $0, safeguard: .missedStep) }
+      + narrowed.map { MissedStep(path: $0, safeguard: .skippedGuard) }
     return (all + missedRollbackSteps(of: step)).filter { !waivedSteps.contains($0) }
   }
 
@@ -94,38 +109,6 @@ extension RunState {
       return !armed.isEmpty && armed.allSatisfy({ isLeftBehind($0) })
         ? MissedStep(path: member.path, safeguard: .missedStep) : nil
     }
-  }
-
-  /// A step that has lost its hosts, such as a backup, counts if it comes before this point of no return, or was itself
-  /// the point that this change builds on. It also counts if it names approvers, or if no person has decided to do
-  /// without its hosts.
-  private func stepsWithoutHosts(before id: TaskID, _ step: Step) -> [StepPath] {
-    let hasDroppedHosts = abandonedHosts.values.contains(DispensableHosts.decider)
-    guard hasLostHosts,
-      hasDroppedHosts || !index.pointsOfNoReturn.isEmpty || !index.namedQuestions.isEmpty
-    else { return [] }
-    return steps.keys.filter {
-      (step.pointOfNoReturn != nil || index.pointsOfNoReturn.contains($0.path)
-        || isWantedApproval($0.path)
-        || hasDroppedHosts && isMeantForDroppedHost($0))
-        && hasNoHostLeft($0) && index.follows(id.instance, $0)
-        && !isUndone(TaskID($0.path, batch: $0.batch))
-    }.map(\.path)
-  }
-
-  private func isWantedApproval(_ path: StepPath) -> Bool {
-    guard index.part(of: path, { $0.answerers }) != nil, let step = index.step(path) else {
-      return false
-    }
-    return !Narrowing(self).isRuledOutByInputs(step)
-  }
-
-  /// Older plans count on a host that lacks the values for a `where` not being meant.
-  private func isMeantForDroppedHost(_ place: Instance) -> Bool {
-    steps[place]?.hosts.compactMap(\.name).contains {
-      abandonedHosts[$0] == DispensableHosts.decider
-        && selects($0, for: place) ?? (plan.missesSilentHosts == true)
-    } ?? false
   }
 
   /// The questions with named approvers that were not asked, because a `where` has judged a lost host by a default.

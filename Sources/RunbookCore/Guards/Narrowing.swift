@@ -29,6 +29,13 @@ package struct Narrowing {
     return !state.steps.contains { $0.key.path == step.path && !$0.value.isLeftOut }
   }
 
+  /// Whether the step is selected, has a host within the limit, and is not ruled out by what is known so far.
+  func mayRun(_ step: Step) -> Bool {
+    !state.omits(step.path) && !isRuledOutByInputs(step) && !removes(step)
+      && (isDecidedDuringRun(step)
+        || state.selects(nil, for: Instance(step.path)) != false && hasHostInside(step))
+  }
+
   /// Whether a `when`, or an alternative that has succeeded, keeps the step from running anyway.
   private func isUnwanted(_ step: Step) -> Bool {
     if state.omits(step.path) || isRuledOutByInputs(step) { return true }
@@ -116,14 +123,17 @@ package struct Narrowing {
 
   /// A host outside the limit was never asked, so the default of its output says nothing.
   private func rulesOut(_ row: Host, _ condition: Expression?, _ environment: Int) -> Bool {
-    guard let condition,
-      !condition.names.contains(where: {
-        state.outputReference($0, environment: environment)?.isByHost == true
-      })
-    else { return false }
+    guard let condition, !asksHosts(condition, environment) else { return false }
     return state.evaluate(
       condition, environment: environment, at: Instance(""), on: row.name, row.variables)
       == .bool(false)
+  }
+
+  /// Whether the condition reads an output of which each host has its own.
+  func asksHosts(_ condition: Expression?, _ environment: Int) -> Bool {
+    (condition?.names ?? []).contains {
+      state.outputReference($0, environment: environment)?.isByHost == true
+    }
   }
 
   /// The `rolling` around both steps that gives the first its hosts.
@@ -163,14 +173,17 @@ package struct Narrowing {
     }
   }
 
-  /// Whether earlier steps decide if this one is reached: by a condition or guard, a list, a group or a failed alternative.
+  /// Whether earlier steps decide if this one runs, and where: also by its group, its `where` or its `unless`.
   func isDecidedDuringRun(_ step: Step) -> Bool {
-    if groups(of: step.path).contains(where: { isDecidedDuringRun(group: $0) }) { return true }
-    return nodes(around: step.path).contains { node in
+    groups(of: step.path).contains(where: { isDecidedDuringRun(group: $0) }) || !step.unless.isEmpty
+      || isDecidedDuringRun(step.condition, step.environment) || isReachedOnCondition(step)
+  }
+
+  /// Whether earlier steps decide if the run comes to this one: by a `when`, a list or a failed alternative.
+  func isReachedOnCondition(_ step: Step) -> Bool {
+    nodes(around: step.path).contains { node in
       switch node.kind {
-      case .step(let step):
-        !step.unless.isEmpty
-          || [step.when, step.condition].contains { isDecidedDuringRun($0, step.environment) }
+      case .step(let step): isDecidedDuringRun(step.when, step.environment)
       case .sequence(_, let when, let environment?): isDecidedDuringRun(when, environment)
       case .loop(let loop): isDecidedDuringRun(loop.items?.list, loop.environment)
       case .firstOf: true

@@ -25,7 +25,7 @@ package struct Divergence {
     }
     places.formUnion(outOfOrder(among: reached))
     places.formUnion(state.rollbacks.keys.filter { !$0.path.isEmpty && hasOtherSteps($0.path) })
-    onOldColumns = state.index.steps.filter { $0.isGuard || !$0.requires.isEmpty || $0.changesHost }
+    onOldColumns = state.index.steps.filter { $0.isReadOnlyGuard || $0.changesHost }
       .flatMap(tasksOnOldColumns)
   }
 

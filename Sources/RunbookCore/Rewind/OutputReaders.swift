@@ -39,6 +39,6 @@ extension PlanIndex {
   /// The read-only requirements, checks and questions at or in a place.
   package func guards(in place: Instance) -> [Step] {
     guard let node = node(named: place.path) else { return [] }
-    return ([place.path] + paths(in: node)).compactMap(step).filter(\.isGuard)
+    return ([place.path] + paths(in: node)).compactMap(step).filter(\.isReadOnlyGuard)
   }
 }

@@ -1,5 +1,10 @@
 /// Steps that have lost all their hosts, and what follows from that for values and alternatives.
 extension RunState {
+  /// The steps with an abandoned task.
+  var abandonedSteps: Set<Instance> {
+    cache.abandonedSteps ?? Set(tasks.values.filter { $0.outcome == .abandoned }.map(\.id.instance))
+  }
+
   /// Whether the step runs nowhere: all its tasks were abandoned, and no other batch stands in for a deserted one.
   func hasNoHostLeft(_ step: Instance) -> Bool {
     guard hasLostHosts, let known = steps[step] else { return false }
@@ -49,7 +54,7 @@ extension RunState {
       })
     else { return false }
     let loop = Instance(loops(around: step)[depth].name, batch: Array(step.batch[..<depth]))
-    let others = (iterations[loop] ?? []).indices.filter {
+    let others = (iterations[loop] ?? []).indices.lazy.filter {
       Participation(at: loop.iteration(at: $0), in: self) != .deserted
     }
     let isSkipped = others.allSatisfy { position in

@@ -18,6 +18,10 @@ struct ScheduleCache: Sendable {
   var silentHosts: Set<Target> = []
   /// The steps before which no question is due, as long as the proposal has this many edits.
   var approvedEdits: [Instance: Int] = [:]
+  /// The steps that follow no missed step.
+  var unhinderedSteps: Set<Instance> = []
+  /// The steps with an abandoned task. Nil until it is computed.
+  var abandonedSteps: Set<Instance>?
   /// Counts how often the whole cache was discarded.
   private(set) var generation: Int = 0
   /// The groups of tasks that each rollback in progress has left, in order.
@@ -36,6 +40,7 @@ struct ScheduleCache: Sendable {
     case .scopeLeftOut(let scope):
       guard outages?.hasFailure(in: scope.batch) == true else { break }
       if index.node(named: scope.path).map(index.isAlternative) ?? true { outages = nil }
+    case .taskEnded(let id, .abandoned): abandonedSteps?.insert(id.instance)
     case .stepFailed(let step, _): outages?.note(TaskID(step.path, batch: step.batch))
     case .taskEnded(let id, .failed), .rollbackTaskEnded(let id, .failed): outages?.note(id)
     case .rollbackEnded(_, succeeded: false), .rollbackHalted, .rollbackStarted(Instance("")):

@@ -13,10 +13,8 @@ package struct OmittedGuards {
   /// Before the run: all such guards, and the first change that lacks one.
   package var all: (guards: [StepPath], change: StepPath)? {
     guard state.binding.omitted != nil else { return nil }
-    let found = index.steps.filter {
-      ($0.changesHost || $0.pointOfNoReturn != nil) && mayRun($0) && !narrowing.removes($0)
-    }
-    .map { (guards: guards(of: $0), change: $0.path) }.filter { !$0.guards.isEmpty }
+    let found = index.steps.filter { $0.isChange && mayRun($0) && !narrowing.removes($0) }
+      .map { (guards: guards(of: $0), change: $0.path) }.filter { !$0.guards.isEmpty }
     return found.first.map { (found.flatMap(\.guards).withoutRepeats, $0.change) }
   }
 
@@ -31,10 +29,10 @@ package struct OmittedGuards {
   private func protects(_ step: Step, _ change: Step) -> Bool {
     let shared = blocks(around: step, change)
     if shared.contains(where: { $0.undoneAtEnd.contains(step.path) }) { return true }
-    guard precedes(step, change) else { return step.isGuard && shared.contains(where: rollsBack) }
-    return step.isGuard || !step.requires.isEmpty || step.hasAgreedOutputs
-      || step.action == nil && !step.rollbackCodes.isEmpty
-      || step.pointOfNoReturn != nil || change.pointOfNoReturn != nil
+    guard precedes(step, change) else {
+      return step.isReadOnlyGuard && shared.contains(where: rollsBack)
+    }
+    return step.isGuard || change.pointOfNoReturn != nil
   }
 
   private func rollsBack(_ block: PlanIndex.Node) -> Bool {

@@ -80,16 +80,14 @@ struct KeepChoice {
     return nil
   }
 
-  /// The skipped places with a question or requirement. `DueQuestions` looks after those with named approvers.
+  /// The skipped places with a guard. `DueQuestions` looks after those with named approvers.
   private static func bypassedGuards(
     _ review: AdoptionReview, _ places: Set<Instance>, _ rerun: [TaskName], _ state: RunState
   ) -> [TaskID] {
     let again = state.tasks.keys.filter { !rerun.meaning([$0], in: state).isEmpty }
     let guarded = places.union(OutputReaders(of: again, in: state).skips).filter { place in
       (state.leftOutScopes.contains(place) || state.steps[place]?.isLeftOut == true)
-        && state.index.guards(in: place).contains {
-          $0.answerers == nil && ($0.question != nil || !$0.requires.isEmpty)
-        }
+        && state.index.guards(in: place).contains { $0.answerers == nil }
         && !review.reopenedPhases.contains(place)
     }
     if guarded.isEmpty || state.rollbacks[Instance("")] != nil { return [] }

@@ -29,10 +29,20 @@ struct AwaitedText {
       : "last try"
   }
 
-  var offer: [Line] { NextCommands.continuing(state).map(offer) ?? [] }
+  var offer: [Line] { NextCommands.continuing(state).map(leaving) ?? [] }
+
+  /// For a run that has stopped. Only such a run takes an override together with `--without`.
+  func offer(_ command: NextCommand) -> [Line] {
+    guard case .resumeWithout(let hosts) = command,
+      case let awaited = HostlessSteps(state).foreseen(without: hosts), !awaited.isEmpty
+    else { return leaving(command) }
+    return leaving(command)
+      + Line("  No change follows without \(Words.list(awaited)), unless you say so:  ")
+      .ending(with: commands.text(of: command, state) + Safeguard.flag([.missedStep]))
+  }
 
   /// For a command with `--without`.
-  func offer(_ command: NextCommand) -> [Line] {
+  private func leaving(_ command: NextCommand) -> [Line] {
     let (hosts, skipped): ([String], [StepPath]) =
       switch command {
       case .resumeWithout(let hosts): (hosts, state.stepsWithNoOtherHost(than: hosts))

@@ -191,7 +191,9 @@ package struct NextCommands: Sendable {
       !state.attempts.values.contains(where: { state.index.step($0.task.step)?.changesHost ?? true }
       ),
       groups.allSatisfy({ state.members(of: $0, at: nil).contains(where: others.contains) }),
-      !hosts.contains(where: { state.owner.remedy(for: $0) != nil })
+      !hosts.contains(where: { state.owner.remedy(for: $0) != nil }),
+      HostlessSteps(RunState(plan: state.plan, binding: state.binding.limited(to: Set(others))))
+        .foreseen == nil
     else { return [] }
     return [.startAgain(on: others)]
   }

@@ -71,8 +71,7 @@ package struct ForecastText {
   }
 
   private var narrowing: [Line] {
-    let lack = binding.omitted == nil ? nil : LimitText.omittedGuards(RunState(plan: plan, binding: binding))
-    return LimitText.lines(plan, binding) + (lack.map { [Line($0 + "; that needs the override skipped-guard", .attention)] } ?? [])
+    LimitText.lines(plan, binding) + (binding.isNarrowed ? LimitText.refusals(RunState(plan: plan, binding: binding)) : [])
   }
 
   private func heading(_ row: ForecastRow) -> ForecastStep {

@@ -34,8 +34,16 @@ package enum LimitText {
     let steps = Narrowing(state).skippedSteps
     if steps.isEmpty { return [] }
     var line = Line("warning", .attention)
-    line.append(": --limit leaves no host for \(Words.list(steps, most: 12)); later steps run without \(steps.count == 1 ? "it" : "them")")
+    line.append(": --limit leaves no host for \(Words.list(steps, most: 12))")
     return [line]
+  }
+
+  /// For a preview: what a run would be refused for, unless that is overridden.
+  static func refusals(_ state: RunState) -> [Line] {
+    let limited: String? = HostlessSteps(state).foreseen.map { steps, change in
+      "`\(change)` would run without " + Words.list(steps.map { "`\($0)`" }, most: 12)
+    }
+    return [limited, omittedGuards(state)].compactMap(\.self).map { Line($0 + "; that needs the override skipped-guard", .attention) }
   }
 
   /// The guards that a selection of steps leaves out, as half a sentence.

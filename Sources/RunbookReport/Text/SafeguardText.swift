@@ -14,8 +14,9 @@ extension ReportWords {
         "Lance une étape sur un hôte qui n'a plus son rôle.")
     case .missedStep:
       self(
-        "Makes a change although an earlier step has lost all its hosts.",
-        "Fait un changement bien qu'une étape précédente ait perdu tous ses hôtes.")
+        "Makes a change although all hosts of an earlier step are lost or have failed.",
+        "Fait un changement bien que tous les hôtes d'une étape précédente soient perdus ou en échec."
+      )
     case .reinstalledHost:
       self(
         "Continues on a host that has nothing left of this run.",
@@ -34,8 +35,8 @@ extension ReportWords {
         "Continue une exécution dont la copie est perdue.")
     case .skippedGuard:
       self(
-        "Makes a change without a guard that a limit, a choice of steps or a correction has bypassed, or without a step before a point of no return.",
-        "Fait un changement sans un garde-fou écarté par une limite, un choix d'étapes ou une correction, ou sans une étape avant un point de non-retour."
+        "Makes a change without a step that a limit leaves without hosts, or without a guard that a choice of steps or a correction has bypassed.",
+        "Fait un changement sans une étape qu'une limite laisse sans hôte, ou sans un garde-fou écarté par un choix d'étapes ou une correction."
       )
     case .shortList:
       self(

@@ -57,19 +57,21 @@ struct ChosenRunbook: ParsableArguments {
 
   /// The safeguards that a run overrides from its start.
   ///
+  /// - Parameter typed: the command line, for the commands that a refusal prints.
   /// - Throws: if the limit runs into one that is not among them.
-  func overrides(for plan: Plan, _ binding: Binding) throws(CommandError) -> Set<Safeguard> {
+  func overrides(for plan: Plan, _ binding: Binding, typed: [String]) throws(CommandError) -> Set<Safeguard> {
     let overrides = try override.safeguards(of: "run")
     guard binding.isNarrowed else { return overrides }
     let state = RunState(plan: plan, binding: binding)
     func way(past safeguard: Safeguard) -> String {
       keepApprovals ? " needs the role `force`" : ", add `--override \(safeguard.rawValue)`"
     }
-    if !overrides.contains(.skippedGuard), let skipped = LimitedApprovals(state).firstSkipped {
-      throw .usage(
-        "with this limit, `\(skipped.change)` would run without `\(skipped.guard)`"
+    if !overrides.contains(.skippedGuard), let skipped = HostlessSteps(state).foreseen {
+      throw .usageWithWays(
+        "with this limit, `\(skipped.change)` would run without " + Words.list(skipped.steps.map { "`\($0)`" }, most: 12)
           + (LimitText.omittedGuards(state).map { ", and " + $0 } ?? ""),
-        help: "include a host of that step. To do without it" + way(past: .skippedGuard))
+        help: "include a host of that step. To do without it" + way(past: .skippedGuard),
+        ways: Person.isServed ? [] : LimitRefusal(state: state, steps: skipped.steps, limit: try limit.words, typed: typed).ways)
     }
     if !overrides.contains(.skippedGuard), let lack = LimitText.omittedGuards(state) {
       throw .usage(lack, help: "select the guard too. To do without it" + way(past: .skippedGuard))

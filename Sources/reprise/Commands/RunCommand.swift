@@ -64,7 +64,7 @@ struct RunCommand: Command {
   @MainActor private func start() async throws -> ExitStatus {
     let (placed, provenance) = try chosen.compile(isRecorded: true)
     let (loaded, binding) = (placed.loaded, try chosen.bind(placed, common.errorStyle))
-    let overrides = try chosen.overrides(for: loaded.plan, binding)
+    let overrides = try chosen.overrides(for: loaded.plan, binding, typed: common.typedCommand)
     let admission = await placed.admission(binding).recalling(common.location)
     try admission.admit(overriding: overrides, further: placed.strayValues(in: chosen.place.directory))
     let resolved = queue && previewed == nil ? binding : try await HostPlaces.resolve(binding, chosen.hosts.access)

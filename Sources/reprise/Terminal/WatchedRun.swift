@@ -326,10 +326,16 @@ import Synchronization
   private static func again(_ error: JournalError, _ common: CommonOptions) -> [Line] {
     var lead = "Nothing was started. To try again:  "
     if case .lockHeld = error { lead = "Nothing was started. When that run has ended:  " }
-    // Don't print the state's password.
-    let words = CommandLine.arguments.dropFirst().map { word in
-      common.stateOption.map { word.replacing($0, with: StateLocation.shown($0)) } ?? word
-    }
-    return Line(lead).ending(with: Commands.line(["reprise"] + words))
+    return Line(lead).ending(with: Commands.line(common.typedCommand))
+  }
+}
+
+extension CommonOptions {
+  /// The words of this command, without the state's password.
+  var typedCommand: [String] {
+    ["reprise"]
+      + CommandLine.arguments.dropFirst().map { word in
+        stateOption.map { word.replacing($0, with: StateLocation.shown($0)) } ?? word
+      }
   }
 }

@@ -72,7 +72,8 @@ class Condition(unittest.TestCase):
         self.assertIn("PAUSED by this run", text)
         self.assertIn("reprise rollback ab12 --without pg1 --past-point-of-no-return", text)
         text = self.text("dead-leader", temporary=["pause\tab12\tnull"], replaced_by=["ab12"])
-        self.assertRegex(text, "with the new data on .*: reprise resume ab12 --without pg1")
+        command = "reprise resume ab12 --without pg1 --override missed-step"
+        self.assertRegex(text, "with the new data on .*: " + command)
 
 
 class Successor(unittest.TestCase):

@@ -45,7 +45,8 @@ def way_without(primary: str, c: Cluster, run: str) -> list[str]:
     lead = f"If {primary} is lost for good, keep it down. "
     if heirs := c.where(lambda m: run in m.replaced_by):
         text = f"Go on with the new data on {listed(heirs)}:"
-        command = f"resume {run} --without {primary}"
+        # The steps that the primary still had are not needed by the later ones.
+        command = f"resume {run} --without {primary} --override missed-step"
     else:
         text = (
             "If a replica has kept its former data, go back to that, and lose what only"
