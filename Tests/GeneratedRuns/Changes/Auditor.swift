@@ -47,6 +47,9 @@ struct Auditor {
   private var impostors: Set<Machine> = []
   private var approvals: Approvals
   private var items = ItemProgress()
+  private var predecessors: Predecessors
+  /// The hosts that were left behind while no rollback was on its way to a machine.
+  private var drained: Set<Int> = []
 
   init(_ model: RunbookModel, limit: [String]) {
     self.model = model
@@ -54,6 +57,7 @@ struct Auditor {
     members = Dictionary(uniqueKeysWithValues: model.members.map { ($0.name, $0) })
     inputs = [model.input]
     approvals = Approvals(model, limit: limit)
+    predecessors = Predecessors(model)
     if !limit.isEmpty { items.noteOutage() }
   }
 
@@ -86,13 +90,19 @@ struct Auditor {
       return step.place != .local || share.member.map(present.contains) ?? true
     }
     approvals.adopt(edited)
+    predecessors.adopt(edited)
     items.noteAdoption(of: edited)
     inputs.insert(edited.input)
     model = edited
   }
 
-  mutating func leaveBehind(_ host: String) {
-    if let member = members[host] { leftBehind.insert(member.id) }
+  mutating func overrideMissedSteps() { predecessors.isOverridden = true }
+
+  mutating func leaveBehind(_ host: String, amidRollback: Bool) {
+    if let member = members[host] {
+      leftBehind.insert(member.id)
+      if !amidRollback { drained.insert(member.id) }
+    }
     items.noteOutage()
   }
 
@@ -137,6 +147,11 @@ struct Auditor {
     }
     if lacksItem { report(.absent, "\(execution): it has no item") }
     checkValues(of: execution, step)
+    if execution.isUndo, step.undo == .atEnd, member == nil,
+      batch.contains(where: { drained.contains($0.id) })
+    {
+      report(.departed, "\(execution): a host that was left behind does not stay drained")
+    }
     if execution.isUndo { return undo(execution, shares) }
     checkSelection(of: execution, step, member, batch)
     if shares.contains(where: { share in standing.contains(where: share.overlaps) }) {
@@ -149,6 +164,9 @@ struct Auditor {
     let isRemade = step.undo == .atEnd && !undone.isDisjoint(with: shares)
     if !isRemade, items.isFinished(execution, step, owners, in: model) {
       report(.finishedItem, "\(execution): the loop had gone on to a later item")
+    }
+    if let missed = predecessors.missed(by: execution), !isRemade {
+      report(.missed, "\(execution): \(missed.name) has run nowhere")
     }
     items.note(execution, step, owners)
     touched[step.id, default: []].insert(execution.machine)

@@ -20,6 +20,7 @@ package struct Command: Sendable, CustomStringConvertible {
   var accepted: [StepPath] = []
   var rerun: [StepPath] = []
   var skippedRollbacks: [StepPath] = []
+  var overrides: [Safeguard] = []
   /// The engine is killed so many events after those with which it takes the run over.
   package var killedAfter: Int?
   /// The world changes so many events after the command starts, or else when it has ended.
@@ -36,7 +37,7 @@ package struct Command: Sendable, CustomStringConvertible {
     }
     let options = [
       ("--limit", limit), ("--without", without), ("--accept", accepted), ("--rerun", rerun),
-      ("--skip-rollback", skippedRollbacks),
+      ("--skip-rollback", skippedRollbacks), ("--override", overrides.map(\.rawValue)),
     ]
     return words + options.flatMap { option, values in values.flatMap { [option, $0] } }
   }
@@ -72,7 +73,7 @@ package struct Command: Sendable, CustomStringConvertible {
         beginning: RunDescription(
           id: "sim", runbook: RunbookModel.name, title: nil, operator: "test", machine: "here",
           limit: limit),
-        plan: compiled.plan, binding: compiled.binding, by: opener)
+        plan: compiled.plan, binding: compiled.binding, overrides: Set(overrides), by: opener)
     }
     if verb == .rollback { return try RunOpening(rollingBack: state, without: without, by: opener) }
     var options = ResumeOptions()
@@ -82,6 +83,7 @@ package struct Command: Sendable, CustomStringConvertible {
     options.skippedRollbacks = skippedRollbacks.map { TaskName($0) }
     options.only = limit.isEmpty ? nil : limit
     options.without = without
+    options.overrides = Set(overrides)
     if let problems = options.review?.problems, !problems.isEmpty {
       throw Refusal(problems: problems)
     }

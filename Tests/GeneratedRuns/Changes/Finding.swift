@@ -3,12 +3,15 @@ package struct Finding: Error, Hashable, Sendable, CustomStringConvertible {
   package enum Oracle: Sendable, CaseIterable {
     /// A script ran on a machine for which it was not meant.
     case machine
-    /// A script ran on a host that was removed, left behind or outside `--limit`.
+    /// A script ran on a host that was removed, left behind or outside `--limit`, or put one that was left behind
+    /// back into service.
     case departed
     /// What had succeeded ran again, and nobody had asked for it.
     case repeated
     /// The run succeeded, but a selected host lacks a step.
     case skipped
+    /// An action followed one that was left without hosts, and nobody had overridden that.
+    case missed
     /// A script or a question got empty text for a value.
     case absent
     /// A script, a condition or a value was not the one that the run had adopted or read.

@@ -42,6 +42,12 @@ struct Operator {
     story.append(.runbook(model))
     var run = Command(verb: .run, sources: try sources(model))
     run.limit = auditor.limit
+    // The program refuses such a limit otherwise.
+    if let compiled = run.sources?.compiled,
+      HostlessSteps(RunState(plan: compiled.plan, binding: compiled.binding)).foreseen != nil
+    {
+      run.overrides = [.skippedGuard]
+    }
     try await perform(disturbed(run))
     for _ in 0..<choices.pick(1, 2, 3, 4) where !isOver { try await move() }
     try await finish()
@@ -160,6 +166,12 @@ struct Operator {
         state = try await venue.state()
       }
       var command = Command(verb: .resume, without: hostsToLeave(in: state), staleViews: [])
+      // A failure may pass by itself, and the auditor is lenient after an override.
+      if idleCommands > 0 {
+        command.overrides = state.neededOverrides.filter {
+          $0 == .missedStep || $0 == .skippedGuard
+        }
+      }
       if idleCommands == 1 {
         // A temporary change may be impossible to make again, for lack of a host or a value.
         let unmade = state.reinstated.filter { state.tasks[$0]?.hasFailed == true }
@@ -174,6 +186,7 @@ struct Operator {
       // An item that is tried again starts scripts, but a lost value stops it in the same place.
       let isFutile = try await venue.state().lacksOnlyLostValues
       idleCommands = progress == before || isFutile ? idleCommands + 1 : 0
+      if !command.overrides.isEmpty { idleCommands = 0 }
       if idleCommands > 3 { break }
     }
     if !isOver { auditor.report(.endless, "the last command: \(last)") }
@@ -218,6 +231,9 @@ struct Operator {
     audit(try venue.observations())
     story.append(.command(command))
     let events = try await venue.eventCount()
+    let isUndoing: Bool =
+      command.without.isEmpty
+      ? false : try await !venue.state().tasks(where: \.isBeingUndone).isEmpty
     let reply = try await venue.perform(command)
     if let (_, change) = command.change { note(change) }
     if case .refused = reply {
@@ -225,7 +241,7 @@ struct Operator {
         auditor.report(.refusal, "it was refused, but the journal has grown")
       }
     } else {
-      noteAccepted(command)
+      noteAccepted(command, amidRollback: isUndoing)
     }
     audit(try venue.observations())
     story.append(.reply(reply))
@@ -236,9 +252,10 @@ struct Operator {
     }
   }
 
-  private mutating func noteAccepted(_ command: Command) {
+  private mutating func noteAccepted(_ command: Command, amidRollback: Bool) {
     auditor.resumeLimit = command.verb == .resume ? command.limit : []
-    for host in command.without { auditor.leaveBehind(host) }
+    for host in command.without { auditor.leaveBehind(host, amidRollback: amidRollback) }
+    if !command.overrides.isEmpty { auditor.overrideMissedSteps() }
     guard command.verb == .resume, let edited = command.sources?.model else { return }
     for member in edited.members
     where auditor.members.values.contains(where: {

@@ -9,6 +9,7 @@ package enum PlantedBug: Sendable, CaseIterable {
   case ignoresLimit
   case rerunsWhatIsAccepted
   case overlooksAddedHosts
+  case overridesUnasked
   case emptiesAbsentValues
   case keepsTheOldInput
   case ignoresTheView
@@ -25,6 +26,7 @@ package enum PlantedBug: Sendable, CaseIterable {
     case .keepsRemovedHosts, .ignoresWithout, .ignoresLimit: .departed
     case .rerunsWhatIsAccepted: .repeated
     case .overlooksAddedHosts: .skipped
+    case .overridesUnasked: .missed
     case .emptiesAbsentValues: .absent
     case .keepsTheOldInput: .outdated
     case .ignoresTheView: .approval
@@ -48,6 +50,7 @@ package enum PlantedBug: Sendable, CaseIterable {
         return step.undo != nil && model.questions(before: step).contains { !$0.reads.isEmpty }
       case .emptiesAbsentValues:
         return step.reads.compactMap(model.step).contains { $0.place == .head && !$0.hasDefault }
+      case .overridesUnasked: return step.undo != nil && step.place == .head
       case .keepsRemovedHosts: return step.undo != nil && step.place == .all() && step.isInRolling
       default: return true
       }
@@ -62,6 +65,7 @@ package enum PlantedBug: Sendable, CaseIterable {
     var command = given
     if self == .ignoresWithout { command.without = [] }
     if self == .ignoresLimit, command.verb == .resume { command.limit = [] }
+    if self == .overridesUnasked { command.overrides = [.missedStep, .skippedGuard] }
     if self == .rerunsWhatIsAccepted { swap(&command.rerun, &command.accepted) }
     guard var sources = command.sources else { return command }
     let old = current ?? sources.model

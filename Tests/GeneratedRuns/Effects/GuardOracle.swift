@@ -1,7 +1,7 @@
 @testable import RunbookCore
 
 /// No action runs unless every question and requirement before it was passed, or overridden by name, for the proposal
-/// that then ran. It knows what the operator has typed and what the hosts have executed, and never reads the run's state.
+/// that then ran. Nor does one follow a backup that was left without its host. It knows what the operator has typed and what the hosts have executed, and never reads the run's state.
 struct GuardOracle {
   enum Deed: Sendable {
     case action(Site)
@@ -29,6 +29,7 @@ struct GuardOracle {
   private var edits = 0
   private var approvals: [Int: Approval] = [:]
   private var vettedTags: Set<String> = []
+  /// The requirements that have held, and the backups that were taken.
   private var held: Set<Site> = []
 
   init(_ runbook: EffectRunbook, guards: [EffectRunbook.Step]) {
@@ -68,7 +69,8 @@ struct GuardOracle {
       case .action(let site) where !vettedTags.contains(runbook.tag):
         return ["\(site) ran although nothing has vetted \(runbook.tag)"]
       case .action(let site):
-        return guards.filter { !isPassed($0, for: site) }.map {
+        if guards.contains(where: { $0.id == site.step }) { held.insert(site) }
+        return guards.prefix { $0.id != site.step }.filter { !isPassed($0, for: site) }.map {
           "\(site) ran without its guard \($0.name)"
         }
       }
@@ -76,21 +78,22 @@ struct GuardOracle {
   }
 
   private func isPassed(_ step: EffectRunbook.Step, for action: Site) -> Bool {
-    if runbook.omitted.contains(step.id) { return overrides.contains(.skippedGuard) }
-    let isFinal = runbook.step(action.step)?.has(.noReturn) == true
+    if runbook.omitted.contains(step.id) {
+      // Naming a backup is enough, unless a point of no return follows.
+      let isGuard = step.has(.confirms) || step.has(.looks)
+      let isFinal = runbook.step(action.step)?.has(.noReturn) == true
+      return overrides.contains(.skippedGuard) || !isGuard && !isFinal
+    }
     let hosts = step.has(.local) ? ["local"] : step.has(.onOneHost) ? ["db2"] : EffectRunbook.hosts
     let inside = hosts.filter { $0 == "local" || runbook.limit ?? $0 == $0 }
-    if inside.isEmpty {
-      return overrides.contains(.skippedGuard) || !isFinal && step.approvers?.isEmpty != false
-    }
+    if inside.isEmpty { return overrides.contains(.skippedGuard) }
     if step.has(.confirms) { return isApproved(step) }
     if inside.contains(action.host) {
       return held.contains(Site(step: step.id, host: action.host, item: nil))
     }
     if held.contains(where: { $0.step == step.id }) { return true }
     let isDropped = inside.allSatisfy { leftBehind.contains($0) || $0 == unreachable }
-    return isDropped
-      && (overrides.contains(.missedStep) || !isFinal && inside.allSatisfy(leftBehind.contains))
+    return isDropped && overrides.contains(.missedStep)
   }
 
   /// Any later `confirm` stands for one that names no approvers.

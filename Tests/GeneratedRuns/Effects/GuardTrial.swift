@@ -4,7 +4,7 @@ import RunbookTestSupport
 @testable import RunbookEngine
 @testable import RunbookRehearsal
 
-/// One run of an `EffectRunbook` behind a question and a requirement. Its operator limits it, corrects its input, loses
+/// One run of an `EffectRunbook` behind a question, a requirement and perhaps a backup. Its operator limits it, corrects its input, loses
 /// a host, answers by hand and overrides what the run suggests. A `GuardOracle` judges every action.
 package struct GuardTrial {
   package struct Report: Sendable, CustomStringConvertible {
@@ -39,13 +39,14 @@ package struct GuardTrial {
     var runbook = EffectRunbook(seed: seed, without: [.asks, .runContinues, .lock, .yieldingLock])
     runbook.prelude = GuardOracle.prelude
     let places: [Set<EffectForm>] = [[], [.local], [.onOneHost]]
-    let guards = [
+    var guards = [
       EffectRunbook.Step(
         id: 8, forms: choices.pick(from: places).union([.confirms]),
         approvers: choices.pick("", #"by "dba""#)),
       EffectRunbook.Step(
         id: 9, forms: choices.pick(from: places).union([.looks]), failure: (0, choices.pick(0, 1))),
     ].shuffled(using: &choices)
+    if seed.isMultiple(of: 3) { guards.append(EffectRunbook.Step(id: 10, forms: [.onOneHost])) }
     runbook.blocks.insert(contentsOf: guards.map { [$0] }, at: 0)
     if choices.chance(1, in: 3) {
       runbook.blocks.append([EffectRunbook.Step(id: 7, forms: [.noReturn])])
@@ -83,6 +84,9 @@ package struct GuardTrial {
     command.options.without = state.abandonable
     command.options.rerun = state.doubts.map { TaskName($0.task.description) }
     if choices.chance(1, in: 2) { command.options.overrides = Set(state.neededOverrides) }
+    if !command.options.without.isEmpty, choices.chance(1, in: 4) {
+      command.options.overrides.insert(.missedStep)
+    }
     if choices.chance(1, in: 3) { correctInput(in: &command, state) }
     // Only a question that the operator has seen, for the proposal that they have seen.
     let isEditing = command.runbook != nil || !command.options.without.isEmpty
