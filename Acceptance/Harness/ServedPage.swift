@@ -69,11 +69,14 @@ final class ServedPage {
     var run: String
     var task: String
     var token: String
+    var seen: String
 
     init(_ page: String) throws {
       run = String(try #require(page.firstMatch(of: /action="(\/run\/[^\/]+)\/answer"/)).1)
       task = try Self.value("task", in: page)
       token = try Self.value("token", in: page)
+      let form = try #require(page.range(of: "\(run)/answer\"")).upperBound
+      seen = try Self.value("seen", in: String(page[form...]))
     }
 
     static func value(_ name: String, in page: String) throws -> String {
@@ -87,7 +90,7 @@ final class ServedPage {
   ) async throws -> Int {
     try await get(
       form.run + "/answer", of: secret,
-      "-H 'Origin: \(origin ?? address)' -d 'token=\(form.token)&task=\(form.task)&answer=\(answer)&comment=\(comment)'"
+      "-H 'Origin: \(origin ?? address)' -d 'token=\(form.token)&seen=\(form.seen)&task=\(form.task)&answer=\(answer)&comment=\(comment)'"
     ).status
   }
 

@@ -136,8 +136,10 @@ class Questions(SeenTest):
         self.ada.decide(run, "answer", 409, task="b", answer="yes")
         base = run["revision"].split("-")[0]
         self.ada.decide({"run": run["run"], "revision": base + "-x"}, "stop", 409)
-        # As earlier versions issued it.
-        self.ada.decide({"run": run["run"], "revision": base}, "answer", task="b", answer="yes")
+        self.ada.decide({**run, "revision": base}, "answer", 409, task="b", answer="yes")
+        unseen = self.ada.submit(f"/run/{run['run']}/answer", task="b", answer="yes")
+        self.assertEqual(unseen.status, 400)
+        self.ada.decide(self.asking(run, "B?"), "answer", task="b", answer="yes")
         self.ada.wait(run, "succeeded")
 
     def test_the_owner_compares_the_mark_too(self):

@@ -68,7 +68,7 @@ class StoredService(ConfiguredTest):
             )
             self.assertIn("freeze", self.place.reprise("history", str(forced["run"])))
             events = self.place.reprise("history", str(approved["run"]), "--events", "--json")
-            self.assertTrue(json.loads(events.splitlines()[-1])["answered"])
+            self.assertEqual(json.loads(events.splitlines()[-1])["reason"], "answered")
             self.place.reprise("resume", str(approved["run"]))
             self.serve()
             self.assertIn("paused by ada", self.ada.send("GET", "/schedules").text)

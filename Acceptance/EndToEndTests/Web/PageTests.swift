@@ -110,7 +110,7 @@ struct PageTests {
     let form = try ServedPage.Form(try await page.text("/run/roll", of: ada, until: "Restart a?"))
     let click = page.curl(
       form.run + "/answer", of: ada,
-      "-H 'Origin: \(page.address)' -d 'token=\(form.token)&task=\(form.task)&answer=yes'")
+      "-H 'Origin: \(page.address)' -d 'token=\(form.token)&seen=\(form.seen)&task=\(form.task)&answer=yes'")
     _ = try await place.shell("\(click) & \(click) & wait")
     _ = try await page.text("/run/roll", of: ada, until: "Restart b?")
     let history = try await place.reprise("history", "roll").text
