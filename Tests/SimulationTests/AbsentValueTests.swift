@@ -42,7 +42,8 @@ struct AbsentValueTests {
   func codeThatDoesNotNeedTheValueRuns(_ code: String) async throws {
     let body = #"step s on db { run `\#(code)` no rollback "a test" }"#
     let run = try world.simulate(Self.writer + body, limit: ["db2"])
-    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(try await run.drive(ResumeOptions(overriding: [.skippedGuard])) == .ended(.succeeded))
   }
 
   @Test(arguments: [writer, writer.replacing("old from", with: #"old = "" from"#)])

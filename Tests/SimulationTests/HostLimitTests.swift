@@ -32,7 +32,7 @@ struct HostLimitTests {
   @Test func aLimitLeavesOnlyTheNamedHostsInEveryGroup() async throws {
     let simulation = try simulation(
       """
-      hosts last is "db3"
+      hosts last optional is "db3"
       step ask { run `ask` output found no rollback "x" }
       hosts leaders in db from output found
       step lead on leaders { run `lead` no rollback "x" }

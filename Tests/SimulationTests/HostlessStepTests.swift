@@ -23,8 +23,10 @@ struct HostlessStepTests {
   private func run(_ steps: String, after loss: Loss) async throws -> Simulation {
     world.answer("old", "false")
     let start: String = loss == .failure ? "on failure continue " + Self.install : ""
+    let end: String = " step unused on standby when false { check `c` }"
     let run: Simulation = try world.simulate(
-      Self.groups + start + steps + Self.migrate, limit: loss == .limit ? ["db1", "db3"] : nil)
+      Self.groups + start + steps + Self.migrate + end,
+      limit: loss == .limit ? ["db1", "db3"] : nil)
     if loss == .failure { world.fail("install@db2") }
     if loss == .lostHost { run.fleet.setReachable("db2", false) }
     if try await run.drive() == .stopped(.hostUnreachable(["db2"])) {
@@ -37,7 +39,6 @@ struct HostlessStepTests {
     arguments: [
       "step backup on standby { \(backup) }",
       "step backup on any standby { \(backup) }",
-      "step backup on primary for standby { \(backup) }",
       "step backup on db where name == \"db2\" { \(backup) }",
       "step backup on standby when true { \(backup) }",
       "phase save { step backup on standby { \(backup) } }",
@@ -109,7 +110,8 @@ struct HostlessStepTests {
 
   private func foreseen(_ steps: String, limit: Set<String>) throws -> [StepPath] {
     let runbook: TestRunbook = try TestRunbook(
-      #"hosts web optional is "db1", "db2" hosts lb is "db3" "# + steps)
+      #"hosts web optional is "db1", "db2" hosts lb is "db3" step first on lb when false { check `c` } "#
+        + steps)
     let state: RunState = RunState(plan: runbook.plan, binding: runbook.binding.limited(to: limit))
     return HostlessSteps(state).foreseen?.steps ?? []
   }

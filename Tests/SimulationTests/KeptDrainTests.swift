@@ -15,10 +15,11 @@ struct KeptDrainTests {
     arguments: [
       ("rolling db by 1", ["enable db1@local", "enable db3@local"]),
       ("rolling db by 2", ["enable db1@local", "enable db3@local"]),
-      ("phase all", ["enable db1 db3@local"]),
+      ("", ["enable db1 db3@local"]),
     ])
   func onlyTheOtherHostsArePutBack(_ block: String, _ expected: [String]) async throws {
-    let (world, run) = try await ChangingWorld.losingAHost("\(block) { \(Self.steps) }")
+    let (world, run) = try await ChangingWorld.losingAHost(
+      block.isEmpty ? Self.steps : "\(block) { \(Self.steps) }")
     #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.succeeded))
     #expect(world.log.filter { $0.hasPrefix("enable") } == expected)
   }

@@ -14,7 +14,9 @@ struct StrandedHostTests {
     let text = ["stop", "backup", "wipe"].reduce(body) {
       $0.replacing($1.uppercased(), with: "step \($1) on db { run `\($1)` rollback `-\($1)` }")
     }
-    let run = try world.simulate(text)
+    // A change may follow a step that has lost the only host of an `optional` group.
+    let second = text.contains("on second") ? #"hosts second optional is "db2" "# : ""
+    let run = try world.simulate(second + text)
     world.answer("find", "db2")
     world.fail(["stop@db1"] + others)
     #expect(try await run.drive() == .ended(.failed))
@@ -82,7 +84,7 @@ struct StrandedHostTests {
       "STOP phase p { rolling db by 1 { step tell { run `tell` rollback `-` } BACKUP } }",
       ["db2", "db3"]
     ),
-    (#"phase p { STOP step move on db where name == "db2" { run `move` rollback `-` } }"#, ["db3"]),
+    (#"phase p { STOP step move on second { run `move` rollback `-` } }"#, ["db3"]),
     ("parallel { step drain on db { run `out` rollback at end `in` } STOP }", ["db2", "db3"]),
     ("rolling db by 2 { STOP }", ["db2"]),
     (
@@ -121,7 +123,7 @@ struct StrandedHostTests {
     _ = try await failedRun(
       """
       on failure continue
-      phase p { STOP step move on db where name == "db2" { run `move` rollback `-` } }
+      phase p { STOP step move on second { run `move` rollback `-` } }
       BACKUP
       step drop { run `drop` rollback `-drop` }
       """, alsoFailing: "backup@db3")
@@ -154,7 +156,7 @@ struct StrandedHostTests {
     let run = try await failedRun(
       """
       on failure continue
-      phase p { step stop on db { check `stop` } step move on db where name == "db2" { run `move` rollback `-` } }
+      phase p { step stop on db { check `stop` } step move on second { run `move` rollback `-` } }
       step absent \(place) { check `absent` }
       \(action)
       """)
@@ -165,7 +167,7 @@ struct StrandedHostTests {
 
   @Test(arguments: [
     ("step stop on db { check `stop` } BACKUP", "db1"),
-    (#"phase p { STOP step move on db where name == "db2" { run `move` rollback `-` } }"#, "db2"),
+    (#"phase p { STOP step move on second { run `move` rollback `-` } }"#, "db2"),
   ])
   func aHostThatCatchesUpIsCheckedWhateverOthersHaveDone(_ body: String, _ host: String)
     async throws

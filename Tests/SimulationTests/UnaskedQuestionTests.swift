@@ -80,7 +80,7 @@ struct UnaskedQuestionTests {
     #"step go on db where name == "db9" { confirm "Wipe?" }"#,
     #"rolling db by 1 { step go on db { confirm "Wipe?" } }"#,
     #"for item in ["a"] { step go on db where name == item { confirm "Wipe?" } }"#,
-    #"phase p { step go on db where name == "db2" { confirm "Move?" } step move on db { run `move` rollback `-` } }"#,
+    #"hosts second optional is "db2" phase p { step go on second { confirm "Move?" } step move on db { run `move` rollback `-` } }"#,
   ])
   func theOtherHostsContinueIfNoQuestionForThemIsLeft(_ block: String) async throws {
     let run = try world.simulate(

@@ -71,7 +71,7 @@ package struct HostlessSteps {
       // An output may name a host outside the limit in this batch only.
       let known: StepState? = state.steps[Instance(step.path, batch: batch)]
       let isEmptyHere: Bool =
-        known.map { $0.hosts.isEmpty && !$0.isLeftOut && $0.failure == nil } == true
+        known.map { $0.hosts.isEmpty && $0.startedAt != nil } == true
         && !isOptional(step, for: change)
         && narrowing.sharedRolling(of: step, and: change.path) == nil
       return precedes(step, place)

@@ -22,6 +22,10 @@ extension RunState {
       cache.unhinderedSteps.insert(id.instance)
       return nil
     }
+    // No override would bring back a value of the missed step, so the task fails for that instead.
+    if let step = index.step(id.step), AbsentValues(state: self, id: id).failure(of: step) != nil {
+      return nil
+    }
     let names = Set(missed.filter { $0.safeguard == safeguard }.map(\.path)).sorted().map {
       "`\($0)`"
     }
