@@ -71,7 +71,8 @@ class CorrectedGuards(ServedTest):
     def test_a_skipped_change_does_not_start_late(self):
         wipe = 'step safe { check `true` } step wipe { run `rm open` no rollback "a test" }'
         self.stop_at_gate(f"{COUNT} phase reset when rows > 100 {{ {wipe} }} {GATE} {PAY}")
-        self.place.reprise(*CORRECT, "--rerun=count")
+        self.assertIn("--accept reset", self.place.reprise(*CORRECT, "--rerun=count", status=None))
+        self.place.reprise(*CORRECT, "--rerun=count", "--accept=reset")
         self.assertTrue(self.file("open").exists())
 
     def test_a_requirement_that_was_underway_is_repeated(self):

@@ -128,7 +128,9 @@ struct ChangedWorldTests {
         step aside on all { stash "$marks/rel/$old/*" }
         """)
       try site.write("marks/rel/current/app", "x")
-      let run = try await site.reprise("run", "work", "--limit", "h2")
+      #expect(try await site.reprise("run", "work", "--limit", "h2").status == 64)
+      let run = try await site.reprise(
+        "run", "work", "--limit", "h2", "--override", "skipped-guard")
       #expect(run.status == 1)
       #expect(run.text.contains("old: it has no value, because --limit"), "\(run.text)")
       #expect(site.mark("rel/current/app") == "x")

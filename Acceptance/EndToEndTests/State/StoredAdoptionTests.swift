@@ -29,7 +29,9 @@ struct StoredAdoptionTests {
   @Test(arguments: journals)
   func resumeWithoutRunningTheRemovedHostsStepHere(_ journal: String) async throws {
     let reprise = try await load(journal, in: Workplace())
-    let resumed = try await reprise("resume work --without h1 --yes")
+    // No host is left to install on, and `finish` is a change.
+    #expect(try await reprise("resume work --without h1 --yes").status == 1)
+    let resumed = try await reprise("resume work --override missed-step --yes")
     #expect(resumed.status == 0, "\(resumed.text)")
     #expect(takeLog() == "finished\n")
   }
@@ -46,7 +48,8 @@ struct StoredAdoptionTests {
   func stillStateTheirResult(_ journal: String) async throws {
     let reprise = try await load(journal, in: Workplace())
     #expect(try await reprise("show").text.hasPrefix("The log has 3 lines.\n"))
-    #expect(try await reprise("resume work --without h1 --yes").text.contains("has 1 lines."))
+    let resumed = try await reprise("resume work --without h1 --override missed-step --yes")
+    #expect(resumed.text.contains("has 1 lines."))
     #expect(takeLog() == "finished\n")
   }
 

@@ -108,7 +108,9 @@ extension RunState {
   package func stepsWithNoOtherHost(than hosts: [String]) -> [StepPath] {
     let done = Set(tasks.values.filter(\.hasSucceeded).map(\.id.step))
     return index.steps.filter { step in
-      guard let group = step.group, step.delegate != nil || !done.contains(step.path),
+      // A local step in a `rolling` runs for the hosts of its batch.
+      guard let group = Narrowing(self).groups(of: step.path).first,
+        step.delegate != nil || !done.contains(step.path),
         lastingSelector(of: group) == nil
       else { return false }
       if delegate(of: step.path)?.name.map(hosts.contains) == true { return true }
