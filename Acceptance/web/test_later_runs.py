@@ -152,7 +152,7 @@ class LaterRuns(ServedTest):
         step = f'input v: int step wait {{ run `{wait}` no rollback "it only waits" }}'
         place.write("work", step + self.writing())
         place.kill_when((place.runbooks / "begun").exists, "run", "work", "--input=v=1")
-        place.reprise("run", "work", "--input=v=2")
+        place.reprise("run", "work", "--input=v=2", "--override=overlap")
         place.spawn(REPRISE, "standby")
         eventually(lambda: place.runs()[1]["state"] in ("stopped", "succeeded"))
         self.assertEqual(self.current(), "2")

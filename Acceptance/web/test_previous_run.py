@@ -59,15 +59,15 @@ class PreviousRun(ConfiguredTest):
         self.assertIn(first["run"], told)
         self.assertEqual(second["run"] in told, first["started"][:10] != second["started"][:10])
 
-    def test_so_does_a_temporary_change_and_a_start_by_hand_is_warned(self):
+    def test_so_does_a_temporary_change_and_a_start_by_hand_is_refused(self):
         self.write(
             f"""step drain on db {{ run `{NOTE}` rollback at end `:` }}
             step work on db {{ {HEALTHY} }}"""
         )
         failed = self.night()["run"]
         self.assertRegex(self.night()["reason"], f"{failed} has left drain.* in place")
-        said = self.run_in("prod", "work", "--identity=key", "--known-hosts=known", status=1)
-        self.assertIn(f"Run {failed} has left drain", said)
+        said = self.run_in("prod", "work", "--identity=key", "--known-hosts=known", status=76)
+        self.assertIn(f"run {failed} of work@prod has left drain", said)
 
     def test_so_does_a_canary_that_somebody_else_broke_until_a_run_succeeds(self):
         step = f"{{ unless `test -e ~/$host.v2` run `touch ~/$host.v2` {HEALTHY} rollback `:` }}"

@@ -49,7 +49,9 @@ class RoutinePages(ConfiguredTest):
         form = self.page(re.search(r'href="([^"]*)">Run now', page)[1])
         self.assertRegex(form, r'name="input-level"[^>]*value="7"')
         preview = self.ada.api("/plans", {"runbook": "work", "environment": "prod"})
-        for warning in (form, preview["warning"], self.start("work")["warning"]):
+        self.assertEqual(self.start("work", status=409)["error"], "collision")
+        started = self.start("work", override=["temporary-change"])
+        for warning in (form, preview["warning"], started["warning"]):
             self.assertIn(f"Run {held} has left drain in place", warning)
 
     def test_a_closed_environment_shows_before_a_retry(self):

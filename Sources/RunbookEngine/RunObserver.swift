@@ -60,8 +60,9 @@ package struct DriveOptions: Sendable {
   package var isStandby = false
   /// Take the run over only if it still has this many events.
   package var expectedEvents: Int?
-  /// Asked after each wait for a person, since a window may have closed meanwhile, or another run may have acted.
-  package var blackout: (@Sendable (RunState) async -> Blackout?)?
+  /// Asked after each answer, since another run may have started while the question was open. If the run has waited for
+  /// a person, a window may also have closed.
+  package var blackout: (@Sendable (RunState, _ hasWaited: Bool) async -> Blackout?)?
 
   package init() {}
 }

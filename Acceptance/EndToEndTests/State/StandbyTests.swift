@@ -104,7 +104,7 @@ struct StandbyTests {
         """)
       let state = try PostgresServer.shared.database("queue\(getpid())")
       for number in 0..<runs {
-        let words = ["run", "one", "--queue", "--input", "id=\(number)", "--input"]
+        let words = ["run", "one", "--queue", "--override=overlap", "--input", "id=\(number)", "--input"]
         _ = try await Self.text(
           Machine.reaching(site, words + ["at=h\(number % hosts + 1)"]), state, site)
       }

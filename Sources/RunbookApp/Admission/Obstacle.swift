@@ -24,9 +24,7 @@ package enum Obstacle: Sendable {
       return .closed(blackout)
     }
     if overrides.contains(.laterRuns) { return nil }
-    let later = try await overtakers(
-      of: state, after: before ?? state, with: correction,
-      lostAt: Person.isStandby ? before?.lastEventAt : nil, in: store)
+    let later = try await overtakers(of: state, after: before ?? state, with: correction, in: store)
     return later.isEmpty ? nil : .laterRuns(later)
   }
 
@@ -49,12 +47,12 @@ package enum Obstacle: Sendable {
   /// A rewind is a rollback first, and then a resume.
   @MainActor static func overtakers(
     of state: RunState, after before: RunState, with correction: Correction? = nil,
-    lostAt: Timestamp? = nil, in store: any RunStore
+    in store: any RunStore
   ) async throws(JournalError) -> [LaterRun] {
     if state.isBeingCancelled || expectsOtherRuns(before) { return [] }
     if state.isBeingUndone { return try await LaterRun.all(after: state, in: store) }
     let ahead = try await LaterRun.all(
-      overtaking: state.corrected, anew: correction != nil, lostAt: lostAt, in: store)
+      overtaking: state.corrected, anew: correction != nil, in: store)
     guard state.corrections.rewind != nil || correction == .rewind else { return ahead }
     return try await ahead
       + LaterRun.all(after: state, forRewind: true, in: store).filter { run in

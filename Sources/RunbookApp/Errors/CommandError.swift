@@ -21,6 +21,7 @@ package enum CommandError: Error {
   case cannotAdopt([AdoptionProblem], run: String)
   case secret(SecretProblem)
   case blackout(Blackout)
+  case collision(Collision)
   /// `again` is the command that starts a new run like this one.
   case rolledBack(run: String, again: String)
   /// Standard output or a requested file can't be written. A closed pipe does not count.

@@ -22,6 +22,7 @@ package struct ErrorText {
       return text(what, help) + ways.flatMap { Line($0.lead + ":  ").ending(with: $0.command) }.rendered(style)
     case .blackout(let blackout):
       return text(blackout.reason, "nothing was started. Wait, or add" + Safeguard.flag(blackout.safeguards))
+    case .collision(let collision): return text(collision.problem, collision.remedy(commands))
     case .unreadable(let path, let reason, let help):
       return text("\(path) can't be read: \(reason)", help)
     case .noSuchRunbook(let name, let directory, let known):

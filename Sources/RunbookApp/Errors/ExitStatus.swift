@@ -55,7 +55,7 @@ package enum ExitStatus: Int32 {
     case .mistakes, .cannotAdopt, .secret: self = .runbook
     case .journal(let error): self.init(error)
     case .rolledBack, .output: self = .failed
-    case .blackout: self = .locked
+    case .blackout, .collision: self = .locked
     }
   }
 }

@@ -7,8 +7,6 @@ import RunbookReport
 @MainActor package struct EarlierRuns {
   /// The latest one.
   package var last: RunSummary?
-  /// On how many machines actions of the latest run may still be running, according to its journal.
-  package var busyMachineCount: Int = 0
   /// What the latest one has left, or else one that holds a schedule.
   package var halfDone: (run: RunSummary, left: HalfDone)?
   /// Milliseconds that each step took in the latest successful run, or else in the latest run.
@@ -35,7 +33,6 @@ import RunbookReport
         result.last = nil
       }
       if last.owner == nil { result.halfDone = HalfDone(state).map { (last, $0) } }
-      result.busyMachineCount = Set(state.inFlight.map { state.attempts[$0]?.task.host }).count
     }
     if result.halfDone == nil,
       let held = try? await HalfDoneRun.holding(identity, in: store).first(where: {

@@ -17,7 +17,7 @@ package struct HalfDone: Sendable {
     let isOver = state.outcome == .rolledBack
     let stuck = state.tasks(where: \.isUndoneBadly).map(\.id)
     inputs = isOver ? nil : state.binding.inputs
-    if !isOver, let temporary = state.owedAtEnd.unlessEmpty {
+    if !isOver, let temporary = state.temporaryChanges.unlessEmpty {
       (text, tasks) = ("has left \(names(temporary)) in place", temporary)
     } else if !isOver, !stuck.isEmpty {
       (text, tasks) = ("has failed to undo \(names(stuck))", stuck)

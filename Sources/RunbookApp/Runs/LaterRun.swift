@@ -23,7 +23,9 @@ package struct LaterRun: Sendable {
     async throws(JournalError) -> [LaterRun]
   {
     let own = RunChanges(of: old)
-    guard old.hasSomethingToUndo || !old.barrier().isEmpty, let first = own.first else { return [] }
+    guard old.hasSomethingToUndo || !old.inFlight.isEmpty || !old.barrier().isEmpty,
+      let first = own.first
+    else { return [] }
     // Consent to resume or rewind the run is no consent to roll it back.
     let isUnderway = forRewind ? old.corrections.rewind != nil : old.rollbacks[Instance("")] != nil
     let overridden = isUnderway ? old.laterRunsConsent.toUndo : nil
@@ -36,12 +38,8 @@ package struct LaterRun: Sendable {
   /// The runs that have acted since a stopped one began, and whose work it could overwrite if it went on. A one-off
   /// command does not count: that is how people mend a run.
   ///
-  /// - Parameters:
-  ///   - anew: no earlier override counts.
-  ///   - lostAt: if a standby takes it over, its engine's last event.
-  @MainActor static func all(
-    overtaking old: RunState, anew: Bool, lostAt: Timestamp?, in store: any RunStore
-  )
+  /// - Parameter anew: no earlier override counts.
+  @MainActor static func all(overtaking old: RunState, anew: Bool, in store: any RunStore)
     async throws(JournalError) -> [LaterRun]
   {
     guard let started = old.startedAt,
@@ -54,30 +52,14 @@ package struct LaterRun: Sendable {
       consent.leftQueueAt, old.plan.yields ? own.first : nil, anew ? nil : consent.toGoOn,
     ]
     let since = passed.compactMap(\.self).max() ?? started
-    return try await all(
-      meeting: own, of: old, for: .resume(besideUntil: lostAt.map { $0 + takeoverTime }), in: store,
-      from: since
-    ) { run in
+    return try await all(meeting: own, of: old, for: .resume, in: store, from: since) { run in
       if run.isOneOff { return nil }
       // What an older run did before this one's first change is not later work in any sense.
       return run.started > started ? since : own.first.map { max($0, since) }
     }
   }
 
-  private enum Purpose: Equatable {
-    /// Without a lock, runs of one runbook may run side by side, as those do that began until then.
-    case resume(besideUntil: Timestamp?)
-    case rollback, preview
-
-    var isResume: Bool { self != .rollback && self != .preview }
-
-    func isLater(_ run: RunSummary) -> Bool {
-      if case .resume(let end) = self { end.map { run.started > $0 } ?? true } else { false }
-    }
-  }
-
-  /// The milliseconds for which a lost engine's run may still look as if it were running.
-  private static let takeoverTime: Int = 60_000
+  private enum Purpose { case resume, rollback, preview }
 
   /// Looks in the state, and then in the archives that have runs of that time.
   ///
@@ -87,7 +69,6 @@ package struct LaterRun: Sendable {
     from earliest: Timestamp, since start: (RunSummary) -> Timestamp?
   ) async throws(JournalError) -> [LaterRun] {
     let sharesSomething = !(old.lockNamesOfPlan + old.lockNames).isEmpty || !own.files.isEmpty
-    guard sharesSomething || purpose.isResume else { return [] }
     let query = RunQuery(activeSince: earliest) { [name = old.identity.name] in
       $0.hasStarted && (sharesSomething || $0.identity.name == name)
     }
@@ -126,7 +107,6 @@ package struct LaterRun: Sendable {
     let ownHostLocks = hostLocks(of: old).mapValues { Whereabouts.Index(of: $0) }
     let ownPlaces = Whereabouts.Index(own.files.keys)
     let ownHosts = Whereabouts.Index(of: old.binding.hosts + (old.binding.outside ?? []))
-    let ownTargets = Whereabouts.Index(of: old.binding.hosts)
     var found: [LaterRun] = []
     var runs = try await RunCursor(query, in: store)
     while found.count < Limits.laterRuns, let run = try await runs.next() {
@@ -158,7 +138,7 @@ package struct LaterRun: Sendable {
         isSamePlace ? state.declaredLockNames.filter(old.declaredLockNames.contains) : []
       // Two runs of one runbook, each with a `--limit` of its own.
       let isApart =
-        purpose.isResume && !changes.hasLocalChanges
+        purpose == .resume && !changes.hasLocalChanges
         && run.identity == old.identity
         && changes.hosts.allSatisfy { name in
           old.binding.outside?.contains { $0.name == name } == true
@@ -169,13 +149,11 @@ package struct LaterRun: Sendable {
         : (state.lockNamesOfPlan + state.lockNames).withoutRepeats.filter(locks.contains)
           .unlessEmpty
           ?? Set(namesakes).union(onHosts.keys).sorted()
-      // A runbook's locks say which of its runs depend on each other.
-      let isRepetition =
-        purpose.isLater(run) && locks.isEmpty && run.identity.name == old.identity.name
-        && changes.commanded.contains { target in
-          target.name.flatMap(state.host(named:)).map(ownTargets.contains)
-            ?? (run.identity == old.identity && changes.hosts.isEmpty)
-        }
+      // A standby carries on a run that was meant to overlap. A rollback has already dealt with a run that is undone.
+      let isExcused: Bool =
+        purpose == .resume
+        ? Person.isStandby && old.laterRunsConsent.mayOverlap : state.outcome == .rolledBack
+      let isRepetition = !isExcused && changes.repeats(old, in: state)
       if !shared.isEmpty || !files.isEmpty || isRepetition {
         found.append(
           LaterRun(

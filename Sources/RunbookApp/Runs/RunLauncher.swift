@@ -307,6 +307,9 @@ import RunbookSystem
       let hasExited = program.hasEnded
       if let id = try await run(program) { return (id, isNew) }
       if hasExited {
+        if let collision = Blackout(collisionIn: program.complaint) {
+          throw RunControl.Refusal.blackout(collision)
+        }
         throw Refusal(
           status: program.exitStatus,
           reason: program.complaint.isEmpty ? "Nothing was started." : program.complaint,

@@ -279,7 +279,10 @@ package struct RunSession {
     journal.tell { observe(.notice($0)) }
     let guarded = await PlaceGuard(PlaceFinder(transport), for: opening.state, hosts)
     var options = options
-    options.blackout = { [store] in await Obstacle.afterAnswer(in: $0, store) }
+    options.blackout = { [store] state, hasWaited in
+      if hasWaited, let blackout = await Obstacle.afterAnswer(in: state, store) { return blackout }
+      return await CollisionCheck(store: store, access: hosts).blackout(of: state)
+    }
     let driver = RunDriver(
       opening: opening, journal: crashing(journal), transport: guarded,
       clock: SystemClock(notBefore: before.lastEventAt),
@@ -289,6 +292,7 @@ package struct RunSession {
     if end == .ended(.succeeded) || end == .ended(.rolledBack) {
       EndedRuns.add(opening.state.description?.nameOnHosts ?? run, await driver.state.endMark)
     }
+    if case .journalFailed(.lockHeld) = end { await StartTurn.giveUp(for: opening.state, in: store) }
     await transport.shutDown()
     await journal.release()
     return (end, await driver.state)

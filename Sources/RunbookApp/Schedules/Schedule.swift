@@ -66,7 +66,7 @@ package struct Schedule: Sendable {
     inputs = try section.inputs()
     limit = try section.one("limit")?.read("hosts or groups") { $0 }
     let possible = Safeguard.overridable(by: "run")
-    overrides = try section.all(
+    let named: [Safeguard] = try section.all(
       "override", "one of " + possible.map(\.rawValue).joined(separator: ", ")
     ) { name in
       possible.first { $0.rawValue == name }
@@ -75,7 +75,8 @@ package struct Schedule: Sendable {
       try section.one("grace")?.read("a duration of at least 1m") { text in
         Period(argument: text)?.milliseconds.flatMap { $0 >= 60_000 ? $0 : nil }
       } ?? 3_600_000
-    mayOverlap = try section.flag("overlap")
+    mayOverlap = try section.flag("overlap") || named.contains(.overlap)
+    overrides = (named + (mayOverlap ? [.overlap] : [])).withoutRepeats
   }
 
   static let personPrefix: String = "schedule "

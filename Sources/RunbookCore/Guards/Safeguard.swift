@@ -20,8 +20,13 @@ package enum Safeguard: String, CaseIterable, Codable, Hashable, Sendable {
   case skippedGuard = "skipped-guard"
   /// `--limit` or `--without` has kept a host's value from a `$NAME_by_host` that a change may depend on.
   case shortList = "short-list"
-  /// Later runs have held the lock of a run that is to be rolled back, or have changed its files.
+  /// Later runs have held the lock of a run that is to be resumed or rolled back, have changed its files, or have
+  /// repeated its commands.
   case laterRuns = "later-runs"
+  /// Another run of the runbook is at work on the same hosts, or may still have an action running there.
+  case overlap
+  /// A stopped run with the same name or lock has left a `rollback at end` undone.
+  case temporaryChange = "temporary-change"
   /// The environment is outside its windows.
   case window
   /// The environment is frozen.

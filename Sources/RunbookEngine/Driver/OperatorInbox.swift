@@ -5,6 +5,7 @@ final class OperatorInbox {
   private(set) var nextPoll: Timestamp
   /// A wait for a person has ended in this turn.
   private(set) var needsAdmission: Bool = false
+  private var hasWaitedForPerson: Bool = false
   /// Operator requests to refuse, because the run is not waiting for them.
   private var refusedRequests: [Int] = []
   private var presets: [PresetAnswer]
@@ -127,7 +128,8 @@ final class OperatorInbox {
         let hasWaited =
           answeredFromOptions.remove(id) == nil && run.state.questions(of: id.instance).isEmpty
         if hasWaited, run.state.looksAgainAfterWait { run.record(.waitEnded) }
-        if hasWaited { needsAdmission = context.options.blackout != nil }
+        if run.state.questions(of: id.instance).isEmpty { needsAdmission = context.options.blackout != nil }
+        if hasWaited { hasWaitedForPerson = true }
       } else if let request {
         refusedRequests.append(request)
       }
@@ -145,8 +147,8 @@ final class OperatorInbox {
 
   /// Stops the run unless it may go on. The answer and the stop are committed together.
   nonisolated(nonsending) func admit() async {
-    needsAdmission = false
-    guard run.end == nil, let blackout = await context.options.blackout?(run.state) else { return }
+    defer { (needsAdmission, hasWaitedForPerson) = (false, false) }
+    guard run.end == nil, let blackout = await context.options.blackout?(run.state, hasWaitedForPerson) else { return }
     run.leave(.blackout(blackout))
   }
 

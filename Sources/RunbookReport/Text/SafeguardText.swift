@@ -49,6 +49,14 @@ extension ReportWords {
     case .freeze:
       self(
         "Runs although the environment is frozen.", "S'exécute malgré le gel de l'environnement.")
+    case .overlap:
+      self(
+        "Works on a host where another run of this runbook may be at work.",
+        "Agit sur un hôte où une autre exécution de cette procédure travaille peut-être.")
+    case .temporaryChange:
+      self(
+        "Goes past a temporary change of a stopped run, such as a drain, and may undo it.",
+        "Passe outre un changement temporaire d'une exécution arrêtée, au risque de le défaire.")
     case .laterRuns:
       self(
         "Resumes or rolls back a run, although that may undo the work of later ones.",

@@ -61,10 +61,10 @@ enum StartPage {
       ?? blackout.map { .alert(words("Not open for runs", "Fermé aux exécutions"), $0.refusal) }
     let halfDone: Markup? = warning.map { .alert(words("An earlier run is half done", "Une exécution précédente est à moitié faite"), $0) }
     let ofLimit: [Safeguard] = given["limit"]?.isEmpty == false ? [.skippedGuard, .shortList] : StepFields.read(given).isEmpty ? [] : [.skippedGuard]
-    let ofCalendar = Safeguard.calendar.filter {
+    let ofRefusals = (Safeguard.collisions + Safeguard.calendar).filter {
       needs.contains($0) || blackout?.safeguards.contains($0) == true || given[$0.field] == "yes"
     }
-    let offered = mayOverride ? ofLimit + ofCalendar : []
+    let offered = mayOverride ? ofLimit + ofRefusals : []
     let secrets = SecretFields(ids: plan.promptedSecrets, isRequired: preview?.digest != nil, words: words)
     let override = offered.map { safeguard -> Markup in
       """

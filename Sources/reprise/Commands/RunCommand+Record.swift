@@ -9,7 +9,7 @@ extension RunCommand {
   @MainActor func record(_ error: CommandError) async {
     guard scheduled || isUnattended(error) else { return }
     // Trouble with the state is no refusal: a schedule tries again.
-    if case .journal = error, !error.isHeldLock { return }
+    if case .journal = error, !error.isForAnotherRun { return }
     let start = StartRecord(
       chosen.name, in: chosen.place.directory, environment: chosen.environment.name,
       inputs: (try? chosen.given.values()) ?? [:],
@@ -37,14 +37,17 @@ extension RunCommand {
     let isUnit =
       Terminal.environment("TRIGGER_UNIT") != nil
       || Terminal.environment("INVOCATION_ID") != nil && getppid() == 1
-    return error.isHeldLock || isUnit
+    return error.isForAnotherRun || isUnit
       || ServiceConfiguration.current?.content.environment(named: chosen.environment.name) != nil
   }
 }
 
 extension CommandError {
-  fileprivate var isHeldLock: Bool {
-    if case .journal(.lockHeld) = self { true } else { false }
+  fileprivate var isForAnotherRun: Bool {
+    switch self {
+    case .journal(.lockHeld), .collision: true
+    default: false
+    }
   }
 
   fileprivate var isFreeze: Bool {

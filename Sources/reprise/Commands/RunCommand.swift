@@ -90,20 +90,7 @@ struct RunCommand: Command {
     let store = try await common.location.openStore(forNewRun: true)
     let earlier = await EarlierRuns.of(placed.identity, in: store)
     manner.output.write(earlier.notice(manner.commands).rendered(manner.style))
-    if let last = earlier.last, manner.isAttended, !consent.confirmsAll, !queue {
-      let isSame = chosen.given.inputs.isEmpty && chosen.given.inventory == nil && binding.selection == nil
-      switch earlier.choose(on: manner.output, isSame: isSame) {
-      case .another: break
-      case .goOn: return try await goOn(with: last.id)
-      case .neither:
-        let watch = Line("Nothing was started. To watch run \(last.id):  ")
-          .ending(with: common.commands.logs(last.id, "--follow"))
-        manner.output.write(
-          (last.owner == nil ? ["Nothing was started."] : watch).rendered(manner.style))
-        return .stopped
-      }
-    }
-    if let last = earlier.last, !last.isOver { manner.output.write("Starting a new run, separate from \(last.id).\n") }
+    let separate: [Line] = earlier.last.flatMap { $0.isOver ? nil : [Line("Starting a new run, separate from \($0.id).")] } ?? []
     let shared = common.location.hostsOfState(among: binding.hosts)
     if !shared.isEmpty {
       Output.error.write(
@@ -121,10 +108,37 @@ struct RunCommand: Command {
     if queue { return try await leave(session) }
     let run = WatchedRun(
       session: session, expected: earlier.lengths,
-      introduction: PlaceText.lines(resolved.hosts.filter { $0.containerClient != nil })
+      introduction: separate + PlaceText.lines(resolved.hosts.filter { $0.containerClient != nil })
         + LimitText.lines(loaded.plan, binding),
       refused: { await record(.journal($0)) })
-    return try await run.drive(manner)
+    do {
+      return try await run.drive(manner)
+    } catch CommandError.collision(let collision)
+      where collision.safeguard == .overlap && manner.isAttended && !consent.confirmsAll
+    {
+      let isSame = chosen.given.inputs.isEmpty && chosen.given.inventory == nil && binding.selection == nil
+      return try await ask(about: collision, mayResume: isSame && collision.other.identity == placed.identity, manner)
+    }
+  }
+
+  /// After Ctrl-C, people type the same command again, and few of them want the work done twice.
+  ///
+  /// - Parameter mayResume: whether the command names nothing that resuming the other run would ignore.
+  @MainActor private func ask(about collision: Collision, mayResume: Bool, _ manner: WatchedRun.Manner) async throws -> ExitStatus {
+    manner.output.write([Line("R" + collision.problem.dropFirst() + ".", .attention)].rendered(manner.style))
+    let mayGoOn = mayResume && collision.cause != .atWork && collision.other.outcome?.isFinal != true
+    // A whole word, because a user who types `n` means "no", not "new".
+    let choices = (mayGoOn ? "r: resume that run, " : "") + "another: start a run beside it, Enter: do nothing"
+    switch Terminal.answer(to: choices, on: manner.output) {
+    case "r" where mayGoOn: return try await goOn(with: collision.other.runID)
+    case "another":
+      var again = self
+      again.chosen.override.given.append(Safeguard.overlap.rawValue)
+      return try await again.start()
+    default:
+      manner.output.write(Printable.text("N" + collision.remedy(manner.commands).dropFirst()) + "\n")
+      return .stopped
+    }
   }
 
   /// Resumes a run like `reprise resume`, with the host options and `--limit` of this command.

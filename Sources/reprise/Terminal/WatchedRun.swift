@@ -77,6 +77,7 @@ import Synchronization
       await session.journal.release()
       throw CommandError.secret(error)
     }
+    try await session.avoidCollisions(reaching: manner.hosts.access)
     manner.output.write(introduction.rendered(manner.style))
     let screen = Screen(renderer(manner))
     let (commands, sender) = AsyncStream.makeStream(of: OperatorCommand.self)

@@ -5,6 +5,10 @@
 package struct LaterRunsConsent: Codable, Sendable {
   package private(set) var toGoOn: Timestamp?
   package private(set) var toUndo: Timestamp?
+  /// When an operator last chose to pass the temporary changes of other runs.
+  package private(set) var toPass: Timestamp?
+  /// `--override overlap` holds for the rest of the run.
+  package private(set) var mayOverlap: Bool = false
   private var isRollingBack: Bool = false
   /// The next adoption belongs to a rewind, and was agreed to with it.
   private var awaitsAdoption: Bool = false
@@ -22,6 +26,8 @@ package struct LaterRunsConsent: Codable, Sendable {
     case .overridden(.laterRuns, _):
       toUndo = fact.time
       if !isRollingBack { toGoOn = fact.time }
+    case .overridden(.temporaryChange, _): toPass = fact.time
+    case .overridden(.overlap, _): mayOverlap = true
     case .rollbackStarted(Instance("")):
       if !isRollingBack { toUndo = nil }
       (isRollingBack, awaitsAdoption) = (true, false)

@@ -1,23 +1,21 @@
-import RunbookCore
-
-/// What a run has changed and not undone.
-struct RunChanges {
+/// What a run has changed, or may be changing, and has not undone.
+package struct RunChanges {
   /// When the first of these actions started.
-  private(set) var first: Timestamp?
-  private(set) var hosts: Set<String> = []
-  private(set) var hasLocalChanges: Bool = false
+  package private(set) var first: Timestamp?
+  package private(set) var hosts: Set<String> = []
+  package private(set) var hasLocalChanges: Bool = false
   /// Where it has run commands, whose effects nobody can list.
-  private(set) var commanded: Set<Target> = []
-  private(set) var files: [Whereabouts: Set<String>] = [:]
+  private var commanded: Set<Target> = []
+  package private(set) var files: [Whereabouts: Set<String>] = [:]
   /// Whether the destination of a directory upload is among the paths.
-  let hasDirectories: Bool
+  package let hasDirectories: Bool
 
-  init(
+  package init(
     of state: RunState, since: Timestamp = Timestamp(milliseconds: 0), withDirectories: Bool = false
   ) {
     hasDirectories = withDirectories
     for task in state.tasks.values
-    where state.hasChangedHost(task) && !task.isUndoneWell && !state.isUnchanged(task) {
+    where state.mayHaveChangedHost(task) && !task.isUndoneWell && !state.isUnchanged(task) {
       guard let start = state.lastForwardAttempt(of: task)?.startedAt, start >= since else {
         continue
       }
@@ -32,8 +30,21 @@ struct RunChanges {
     }
   }
 
+  /// Whether these changes, which `state` has made, include commands of `old`'s runbook on `old`'s hosts.
+  package func repeats(_ old: RunState, in state: RunState) -> Bool {
+    // A runbook's locks say which of its runs depend on each other.
+    guard state.identity.name == old.identity.name, old.plan.locks.isEmpty, old.lockNames.isEmpty
+    else { return false }
+    let own = Whereabouts.Index(of: old.binding.hosts)
+    func isOwn(_ name: String) -> Bool { state.host(named: name).map(own.contains) == true }
+    return commanded.contains { target in
+      target.name.map(isOwn)
+        ?? (state.identity == old.identity && (hosts.isEmpty || hosts.contains(where: isOwn)))
+    }
+  }
+
   /// Adds the paths of all file actions, as far as they are known yet.
-  mutating func addPlannedFiles(of state: RunState) {
+  package mutating func addPlannedFiles(of state: RunState) {
     let omitted = Set(state.binding.omitted ?? [])
     for step in state.index.steps where step.changesFiles && !omitted.contains(step.path) {
       let targets: [Target] = step.group.map { state.pool(of: $0).map(Target.host) } ?? [.local]

@@ -1,7 +1,5 @@
-import RunbookCore
-
 /// The machine or container that a host is, whatever an inventory calls it and whoever logs in.
-struct Whereabouts: Hashable, Sendable {
+package struct Whereabouts: Hashable, Sendable {
   /// As the inventory has it.
   fileprivate let address: String
   /// What a run has made of the address, if it has journaled that.
@@ -10,7 +8,7 @@ struct Whereabouts: Hashable, Sendable {
   private let options: [Substring: String]
 
   /// - Parameter host: nil for the engine's machine.
-  init(of host: Host?) {
+  package init(of host: Host?) {
     guard let host, let client = host.containerClient else {
       address = host.map { "\($0.address.lowercased()):\($0.port ?? 22) \($0.proxy ?? "")" } ?? ""
       (place, options) = (host?.place?.endpoint, [:])
@@ -34,23 +32,23 @@ struct Whereabouts: Hashable, Sendable {
   }
 
   /// Finds hosts without comparing each pair, since two runs may have thousands.
-  struct Index: Sendable {
+  package struct Index: Sendable {
     private var entries: [String: Set<Whereabouts>] = [:]
 
-    init(_ all: some Sequence<Whereabouts>) {
+    package init(_ all: some Sequence<Whereabouts>) {
       for one in all {
         entries[one.address, default: []].insert(one)
         if let place = one.place { entries[place, default: []].insert(one) }
       }
     }
 
-    init(of hosts: [Host]) { self.init(hosts.map { Whereabouts(of: $0) }) }
+    package init(of hosts: [Host]) { self.init(hosts.map { Whereabouts(of: $0) }) }
 
-    func matches(of one: Whereabouts) -> [Whereabouts] {
+    package func matches(of one: Whereabouts) -> [Whereabouts] {
       let keys: [String] = [one.address, one.place].compactMap(\.self)
       return keys.flatMap { entries[$0] ?? [] }.filter(one.mayBe).withoutRepeats
     }
 
-    func contains(_ host: Host) -> Bool { !matches(of: Whereabouts(of: host)).isEmpty }
+    package func contains(_ host: Host) -> Bool { !matches(of: Whereabouts(of: host)).isEmpty }
   }
 }

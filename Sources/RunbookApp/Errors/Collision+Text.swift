@@ -1,0 +1,49 @@
+import RunbookCore
+import RunbookReport
+
+extension Collision {
+  /// `run 7f3c of deploy has left drain on web-1 in place`
+  package var problem: String {
+    let run = "run \(other.runID) of \(other.identity)"
+    let names: String = Words.list(other.inWords(tasks), most: 3)
+    switch cause {
+    case .atWork: return "\(run) is at work on the same hosts"
+    case .runningAction: return "\(run) is still running \(names)"
+    case .silentHost: return "\(run) may still be running \(names), and can't be asked from here"
+    case .temporaryChange: return "\(run) has left \(names) in place"
+    }
+  }
+
+  /// The ways out, the safe one first.
+  package func remedy(_ commands: Commands) -> String {
+    let id: String = other.runID
+    let (resume, close) = ("`\(commands.resume(id))`", "`\(commands.close(id))`")
+    let way: String
+    if cause == .atWork {
+      way = "Wait for its end with `\(commands.logs(id, "--follow"))`"
+    } else if other.outcome?.isFinal == true {
+      way = "Wait until that action has ended; `\(commands.show(id))` shows the run"
+    } else if cause != .temporaryChange {
+      way = "Continue that run with \(resume), or give it up with \(close)"
+    } else if !other.questions.isEmpty {
+      way = "That run waits for an answer: `\(commands.show(id))`"
+    } else {
+      way =
+        (other.isDeadEnd ? "Undo that run" : "Continue that run with \(resume), undo it")
+        + " with `\(commands.rollback(id))`, or leave it as it is with \(close)"
+    }
+    return "nothing was started. \(way). To go ahead regardless, add" + Safeguard.flag([safeguard])
+  }
+}
+
+extension Blackout {
+  /// The refusal of a command that the server has started, if it was for a collision. Only that command asks the hosts.
+  init?(collisionIn complaint: String) {
+    let lines: [Substring] = complaint.split(separator: "\n").suffix(2)
+    guard lines.count == 2, lines[0].hasPrefix("error: "),
+      let safeguard = Safeguard.collisions.first(where: { lines[1].hasSuffix(Safeguard.flag([$0])) }
+      )
+    else { return nil }
+    self.init(safeguards: [safeguard], reason: String(lines[0].trimmingPrefix("error: ")))
+  }
+}
