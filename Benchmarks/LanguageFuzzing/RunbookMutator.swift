@@ -10,7 +10,7 @@ package struct RunbookMutator {
     "single", "exported", "first of", "on failure", "on", "require", "unless",
     "run", "write", "stash", "upload", "download", "reboot", "reconnect", "line", "matching",
     "parents", "validate", "confirm", "check", "rollback", "no rollback", "output",
-    "retry", "timeout", "as", "if interrupted rerun", "content", "mode", "owner", "where", "is",
+    "retry", "timeout", "as", "if interrupted rerun", "anytime", "content", "mode", "owner", "where", "is",
     "in", "from", "env", "file", "key", "command", "prompt", "when", "after", "by", "for", "within",
     "every", "lasting", "else", "says", "tcp", "http", "up to", "to", "and", "or", "not", "true",
     "any", "agreed", "not secret", "in parallel", "50%", "shell is \"bash\"", "login",

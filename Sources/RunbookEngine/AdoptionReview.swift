@@ -23,8 +23,12 @@ package struct AdoptionReview: Sendable {
   /// The tasks, by their new names, whose action stands and whose edited checks start afresh.
   private(set) var rechecked: [TaskID] = []
 
-  /// The same for those that had failed a check.
-  private(set) var retriedChecks: [TaskID] = []
+  /// The unfinished tasks, by their new names, whose action is done and runs again: the edit has made it another
+  /// action, or `--rerun` names it.
+  private(set) var actingAgain: [TaskID] = []
+
+  /// The other such tasks, if the edit has changed nothing but their checks.
+  private(set) var onlyChecked: [TaskID] = []
 
   private(set) var reopenedPhases: [Instance] = []
 
@@ -79,6 +83,7 @@ package struct AdoptionReview: Sendable {
       judge(step, isGone: false, isEdited: false)
     }
     for step in difference.removed { judge(step, isGone: true) }
+    judgeDoneActions()
     for names in difference.renamed where begun.contains(names.new) {
       problems.append(.nameTaken(names.new))
     }
@@ -228,14 +233,7 @@ package struct AdoptionReview: Sendable {
           open.append(task.id)
         }
       // Accepting a step that the difference lists is no mistake, even if nothing depends on it.
-      case .free:
-        if task.isUndoneWell { used.formUnion(accepted.filter { $0.fits(task.id) }) }
-        if case .failed(.check)? = task.outcome, isEdited, changesOnlyChecks, !startsAgain(task.id),
-          ByHand.hasActed(task.id, in: state), state.index.step(step)?.changesHost == true,
-          !Participation(of: task.id, in: state).isGone
-        {
-          retriedChecks.append(renamed)
-        }
+      case .free: if task.isUndoneWell { used.formUnion(accepted.filter { $0.fits(task.id) }) }
       case .underway: problems.append(.underway(task.id))
       case .inDoubt: if !isNamed(task.id, isGone: isGone) { problems.append(.inDoubt(task.id)) }
       // Its code has yet to run.
@@ -263,6 +261,18 @@ package struct AdoptionReview: Sendable {
     }
     if !open.isEmpty { undecided.append(Undecided(step: step, tasks: open, isGone: isGone)) }
     if !isGone, !isKept, takenBack.isEmpty { adoption.opened.append(newName(of: step)) }
+  }
+
+  private mutating func judgeDoneActions() {
+    let renaming = StepRenaming(names: adoption.renamed)
+    for task in state.tasks(where: { !$0.hasSucceeded && $0.isAtRest && $0.doubt == nil })
+    where state.keepsAction(of: task.id) && !state.isUndone(task.id) && !difference.removed.contains(task.id.step) {
+      if startsAgain(task.id) || accepted.meaning([task.id], in: state).isEmpty && edit.changesAction(of: task.id) {
+        actingAgain.append(renaming(task.id))
+      } else if difference.changed.contains(where: { $0.step == task.id.step }), edit.changesOnlyChecks(of: task.id.step) {
+        onlyChecked.append(renaming(task.id))
+      }
+    }
   }
 
   /// Whether the task would run again after a move, or be undone without its item, batch or host.
@@ -301,8 +311,8 @@ package struct AdoptionReview: Sendable {
     switch task.phase {
     // The next attempt uses the edited step.
     case .toCome, .pausing: return isGone && task.isTouched ? .ran : .free
-    case .inFlight, .polling(_, .accepted): return .underway
-    case .polling(_, .afterAction), .polling(_, .interrupted): return polling
+    case .inFlight: return .underway
+    case .polling(_, .afterAction), .polling(_, .interrupted), .polling(_, .accepted): return polling
     case .inDoubt, .polling(_, .settling): return .inDoubt
     case .ended(.failed), .ended(.abandoned): return isGone && task.isTouched ? .ran : .free
     case .ended(.done), .ended(.doneByCheck), .ended(.accepted), .ended(.satisfied), .ended(.partlyUndone): return .ran

@@ -19,7 +19,7 @@ package struct ExchangeBuilder {
     if let task = state.tasks[id], PendingApply(step, task, in: state).isAllThatIsLeft {
       items += [applyAlone(id, step)].compactMap(\.self)
     } else {
-      items += pendingApplyProbe(id, step) + probes(.unless, step.unless, id, step) + fileGuard
+      items += pendingApplyProbe(id, step) + probes(.unless, state.unless(of: id, step), id, step) + fileGuard
       if let action = action(id, step, .forward) { items.append(action) }
     }
     items += checksAndOutputs(id, step)
@@ -57,8 +57,8 @@ package struct ExchangeBuilder {
     guard let step = state.index.step(id.step), let task = state.tasks[id] else { return nil }
     if task.isAskingUndo { return RollbackBuilder(of: id, self)?.poll(task, key: key) }
     let items: [Exchange.Item]
-    if case .polling(_, .accepted) = task.phase {
-      items = outputs(id, step)
+    if case .polling(_, .settling) = task.phase {
+      items = probes(.check, step.checks, id, step) { !$0.readsOwnOutputs }
     } else if task.isCheckingOutputs {
       items = probes(.check, step.checks, id, step) { $0.readsOwnOutputs }
     } else {
@@ -123,7 +123,7 @@ package struct ExchangeBuilder {
     guard let step = state.index.step(id.step), let transfer = step.action?.transfer else {
       return nil
     }
-    let items = probes(.require, step.requires, id, step) + probes(.unless, step.unless, id, step)
+    let items = probes(.require, step.requires, id, step) + probes(.unless, state.unless(of: id, step), id, step)
     let isWanted = Exchange.Probe(
       stage: .require, index: step.guardPosition, script: script(for: transfer.isNeeded, id, step).given(listing),
       limit: Limits.checksumMilliseconds)

@@ -8,7 +8,7 @@ package struct RunOpening: Sendable {
   package var facts: [Fact]
   /// Failed tasks that are tried again: the operator is told their names.
   package var reopened: [TaskID] = []
-  /// Failed tasks of which only the checks run again.
+  /// Failed tasks that the operator has finished by hand. Only their checks run.
   package var rechecked: [TaskID] = []
   /// Steps that the operator approved but that the run has not reached yet.
   package var notAsked: [StepPath] = []
@@ -109,7 +109,11 @@ package struct RunOpening: Sendable {
     where self.state.tasks[id]?.hasSucceeded == true && !self.state.isUndone(id) {
       record(.taskReopened(id, by: opener.operator), opener)
     }
-    let checked = Set(ended.accepted.map { renamed($0) } + (resumeOptions.review?.retriedChecks ?? []))
+    for id in (ended.restarted.map { renamed($0) } + (resumeOptions.review?.actingAgain ?? [])).withoutRepeats
+    where self.state.tasks.contains(id) && !skipped.contains(id) {
+      record(.doubtSettled(id, .rerun, by: .person(opener.operator)), opener)
+    }
+    let checked = Set(ended.accepted.map { renamed($0) })
     for id in checked.intersection(self.state.reinstated).sorted(by: { $0.description < $1.description }) {
       record(.checksRetried(id, by: opener.operator), opener)
     }

@@ -118,7 +118,6 @@ package struct Examination: Sendable {
     found = []
     judgeStarts(other)
     judgeDoubts(other, after: interruption)
-    judgeDone(other)
     if let interruption {
       judgeRollback(other)
       // What an action had printed when its host failed may be cut short, which has a warning of its own.
@@ -171,7 +170,7 @@ package struct Examination: Sendable {
     let once = Set(rehearsal.test.answers.filter(\.runsOnce).map(\.step))
     for fact in other.facts {
       switch fact.event {
-      case .retryScheduled(let id, _, _) where once.contains(id.step):
+      case .retryScheduled(let id, _, .action) where once.contains(id.step):
         add(.startsAgain(id.step, "retry"))
       case .doubtSettled(let id, .rerun, by: .runbook) where once.contains(id.step):
         add(.startsAgain(id.step, Decider.runbook.rawValue))
@@ -180,13 +179,16 @@ package struct Examination: Sendable {
     }
   }
 
-  /// Examines the doubts that an operator had to settle. Asking is fine if the step was cut short and its
-  /// `check` sees that. A step whose outcome can't be known is not safe to interrupt.
+  /// Examines the doubts that an operator had to settle. Asking is fine if a `check` gives them evidence.
   private mutating func judgeDoubts(
     _ other: Rehearsal.Run, after interruption: Rehearsal.Interruption?
   ) {
     for (id, question) in other.asked.sorted(by: { $0.key.description < $1.key.description }) {
       guard question.doubt != .changed, let step = step(id.step) else { continue }
+      if question.doubt == .actionUnfinished {
+        if interruption == nil { add(.rollbackAsks(id.step)) }
+        continue
+      }
       if case .rollbackPowerCut? = interruption?.kind {
         if case .code(_, let checks) = step.rollback, checks.isEmpty {
           add(.rollbackInDoubt(id.step))
@@ -196,23 +198,8 @@ package struct Examination: Sendable {
       if !step.checks.isEmpty, !question.isDone { continue }
       if let printed = step.outputs.first(where: { $0.source == nil && $0.defaultValue == nil }) {
         add(.losesOutput(id.step, printed.name))
-      } else {
-        add(.inDoubt(step))
-      }
-    }
-  }
-
-  /// Finds tasks that count as done although their action never took effect.
-  private mutating func judgeDone(_ other: Rehearsal.Run) {
-    for task in other.state.tasks.values {
-      guard let step = step(task.id.step), step.changesHost, !(step.isApply ?? false) else {
-        continue
-      }
-      // A simulated output is the same before and after the action, so a check that reads it can't be judged.
-      if step.checks.contains(where: \.readsOwnOutputs) { continue }
-      let place = TestCase.Place(task.id, in: other.state)
-      if case .doneByCheck? = task.outcome, task.undo == .none, !other.done.contains(place) {
-        add(.falselyDone(task.id.step))
+      } else if step.checks.isEmpty {
+        add(.inDoubt(id.step))
       }
     }
   }

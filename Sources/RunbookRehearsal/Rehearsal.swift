@@ -270,11 +270,11 @@ package struct Rehearsal: Sendable {
     for id in state.unsettled {
       let isUndone = state.tasks[id].map { $0.undo != .none } ?? false
       let place = TestCase.Place(id, in: state)
-      // An operator does not accept an action whose result is wrong.
+      // An operator does not accept an action whose result is wrong, and lets the rollback of a failed one run.
       let isDone = hosts.now.done[place] != nil && (isUndone || !hosts.failsCheck(at: place))
       if let doubt = state.tasks[id]?.doubt { asked[id] = Question(doubt: doubt, isDone: isDone) }
       let task = TaskName(id.description)
-      if isDone != isUndone { options.accepted.append(task) } else { options.rerun.append(task) }
+      if isDone != isUndone, state.tasks[id]?.doubt != .actionUnfinished { options.accepted.append(task) } else { options.rerun.append(task) }
     }
     let steps = Set(state.questions.map(\.step)).subtracting(denied)
     options.approved = steps.filter { state.index.step($0)?.askedValue == nil }.sorted()

@@ -31,14 +31,6 @@ package struct RehearsalFinding: Hashable, Sendable {
       remedy: "remove `\(cause)`, and add a `check` that tells whether it was done")
   }
 
-  static func falselyDone(_ step: StepPath) -> RehearsalFinding {
-    RehearsalFinding(
-      step: step,
-      text:
-        "its `check` passes even if the host fails before the action, so it wrongly counts as done",
-      remedy: "make the `check` test what the step changes")
-  }
-
   static func neverRuns(_ step: StepPath) -> RehearsalFinding {
     RehearsalFinding(
       step: step, text: "it never runs: its `unless` always passes",
@@ -57,21 +49,18 @@ package struct RehearsalFinding: Hashable, Sendable {
       remedy: "fix the `rollback` or its `check`")
   }
 
-  static func inDoubt(_ step: Step) -> RehearsalFinding {
-    let hasCheck: Bool = !step.checks.isEmpty
-    // Only a `run` may have `if interrupted rerun`.
-    let addition: String =
-      if case .run? = step.action {
-        "add a `check`, or `if interrupted rerun` if it is safe to run twice"
-      } else {
-        "add a `check` that tests what the step changes"
-      }
-    return RehearsalFinding(
-      isError: false, step: step.path,
-      text: hasCheck
-        ? "if its host fails during the action, its `check` can't confirm success: an operator must decide"
-        : "if its host fails during the action, the outcome is unknown: an operator must decide",
-      remedy: hasCheck ? "make sure that the `check` passes after the action" : addition)
+  static func inDoubt(_ step: StepPath) -> RehearsalFinding {
+    RehearsalFinding(
+      isError: false, step: step,
+      text: "if its host fails during the action, the outcome is unknown: an operator must decide",
+      remedy: "add `if interrupted rerun` if it is safe to run twice, or else a `check` as evidence for the operator")
+  }
+
+  static func rollbackAsks(_ step: StepPath) -> RehearsalFinding {
+    RehearsalFinding(
+      isError: false, step: step,
+      text: "its action fails in this test, so its rollback runs only once an operator agrees",
+      remedy: "add the `unless` or `require` that the rollback assumes, or write `rollback anytime`")
   }
 
   static func rollbackInDoubt(_ step: StepPath) -> RehearsalFinding {
@@ -79,7 +68,7 @@ package struct RehearsalFinding: Hashable, Sendable {
       isError: false, step: step,
       text:
         "if its host fails during the rollback, the outcome is unknown: an operator must decide",
-      remedy: "give its rollback a `check`: rollback { run … check … }")
+      remedy: "write `rollback anytime` if it is safe to run twice, or else give it a `check` as evidence for the operator")
   }
 
   static func losesOutput(_ step: StepPath, _ output: String) -> RehearsalFinding {

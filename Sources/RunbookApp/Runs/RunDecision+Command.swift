@@ -10,6 +10,8 @@ extension RunDecision {
     switch self {
     case .accept(let task) where !task.fitting(ByHand.tasks(in: state)).isEmpty:
       return all.contains(.resume)
+    case .rerun(let task) where !task.fitting(state.leftOutByResume).isEmpty:
+      return all.contains { $0.name == "resume" }
     case .rewind(_, let repeatsIrreversible):
       guard let offer = rewindOffer(for: run, state) else { return false }
       return repeatsIrreversible || offer.rewinding?.rerun.isEmpty == true

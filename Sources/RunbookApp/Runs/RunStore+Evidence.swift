@@ -12,6 +12,9 @@ extension RunStore {
     let failed = troubled.filter(\.hasFailed)
       .sorted { ($0.endOrder ?? 0) < ($1.endOrder ?? 0) }
     for task in failed.prefix(32) {
+      if task.outcome == .failed(.unfinished), let action = state.standingAction(of: task.id) {
+        evidence.tails[task.id] = try? await lastLines(of: action.id, state)
+      }
       guard case .failed(.action)? = task.outcome else { continue }
       evidence.tails[task.id] = await lastLines(of: task, .forward, state)
       evidence.files[task.id] = await fileProgress(of: task, state)

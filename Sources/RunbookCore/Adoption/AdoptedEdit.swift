@@ -60,6 +60,24 @@ package struct AdoptedEdit {
     }
   }
 
+  /// Whether the task's action would be another one now: by its code, its user, or a value or column that it reads.
+  package func changesAction(of id: TaskID) -> Bool {
+    func reduce(_ step: inout Step) {
+      step = Step(
+        path: step.path, name: step.name, action: step.action, user: step.user, apply: step.apply,
+        environment: step.environment, userEnvironment: step.userEnvironment, origin: step.origin)
+    }
+    guard keeps(id.step, apartFrom: reduce), var step = before.index.step(id.step) else {
+      return true
+    }
+    reduce(&step)
+    let reads = StepReads(step, before.plan.environments[step.environment])
+    let (old, new) = (before.hostVariables(of: id.host), after.hostVariables(of: id.host))
+    return Set(old.keys).union(new.keys).contains {
+      old[$0] != new[$0] && reads.reads($0, evenWithFallback: true)
+    }
+  }
+
   /// Whether the step, by its old path, does the same as before once `blank` has removed what does not count.
   func keeps(_ path: StepPath, apartFrom blank: (inout Step) -> Void) -> Bool {
     guard var old = before.index.step(path), var new = after.index.step(renaming(path)) else {

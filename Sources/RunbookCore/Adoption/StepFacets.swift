@@ -79,6 +79,7 @@ struct StepFacets {
     }
     for check in step.rollbackChecks { add("rollback check", text(of: check)) }
     if step.isUndoneAtEnd ?? false { add("rollback", "at end") }
+    if step.isUndoneAnytime == true { add("rollback", "anytime") }
     add("parents", step.parentsMode)
     add("validate", step.validate?.text)
     add("apply", step.apply?.text)

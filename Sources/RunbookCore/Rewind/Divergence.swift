@@ -88,7 +88,7 @@ package struct Divergence {
       if step.pointOfNoReturn == nil { step.rollback = .notNeeded }
       (step.builtInRollbackChecks, step.outputsInRollback, step.undoneBy) = (nil, nil, nil)
       (step.retry, step.timeout, step.keepsNothing) = (nil, nil, nil)
-      (step.rerunIfInterrupted, step.onFailure) = (false, .stop)
+      (step.rerunIfInterrupted, step.isUndoneAnytime, step.onFailure) = (false, nil, .stop)
     }
   }
 

@@ -13,9 +13,8 @@ package enum ByHand {
     }
   }
 
-  /// Whether the task's last attempt got as far as a successful action.
+  /// Whether the task's action is done, whatever became of its checks.
   package static func hasActed(_ id: TaskID, in state: RunState) -> Bool {
-    state.tasks[id].flatMap(state.lastForwardAttempt)?.end?.status == 0
-      && state.index.step(id.step)?.changesFiles == false
+    ActionStanding(of: id, in: state) == .done && state.index.step(id.step)?.changesFiles == false
   }
 }

@@ -112,9 +112,11 @@ package enum Event: Hashable, Sendable {
   case rollbackContinued(TaskID, undone: [AttemptKey])
   /// A rollback makes a temporary change again, to undo others inside it. See `Reinstatement`.
   case taskReinstated(TaskID)
-  /// A failed task has its checks asked again, without its action: they were corrected, or an operator has finished it.
-  case checksRetried(TaskID, by: String)
-  /// The outcome can't be known; the check or a person decides.
+  /// A failed task has its checks asked again, without its action; likewise for a rollback.
+  ///
+  /// - Parameter by: who says that the action is done; nil if it has exited with 0, or was accepted earlier.
+  case checksRetried(TaskID, by: String?)
+  /// The outcome can't be known, or a rollback needs a decision.
   case doubtRaised(TaskID, Doubt)
   /// A resume repeated the lasting checks of a task that had succeeded.
   indirect case rechecked(TaskID, ExchangeEnd, answers: [ProbeAnswer])
@@ -129,6 +131,7 @@ package enum Event: Hashable, Sendable {
   /// - Parameter comment: the person's remark on the answer.
   case confirmed(TaskID, by: String, comment: String? = nil)
   case denied(TaskID, by: String, comment: String? = nil)
+  /// Also `--rerun` for a task that has failed.
   case doubtSettled(TaskID, DoubtDecision, by: Decider)
   /// An operator gave up on the task's rollback. Its change stays, and earlier steps are undone regardless.
   case rollbackSkipped(TaskID, by: String)
@@ -319,7 +322,7 @@ package struct Attempt: Codable, Hashable, Sendable {
 /// How a task ended.
 package enum TaskOutcome: Codable, Hashable, Sendable {
   case done
-  /// The outcome was in doubt, but the checks hold.
+  /// The outcome was in doubt, but the checks held. Only stored runs from before 2.0 have this.
   case doneByCheck
   /// The outcome was in doubt, and a person accepted the task as done.
   indirect case accepted(by: String)
@@ -354,6 +357,8 @@ package indirect enum Failure: Codable, Hashable, Sendable {
   case cancelled
   /// A question's `timeout` has passed.
   case unanswered
+  /// The action did not succeed, and now `unless` holds.
+  case unfinished
 }
 
 /// For what the engine has read the files of `upload` steps. The raw values are stored in the journal.
@@ -398,8 +403,17 @@ package enum Doubt: String, Codable, Hashable, Sendable {
   case edited
   /// Found before a rollback: it reads an output whose original value is not known, or is a `MixedRollback`.
   case valueLost
-  /// The action exited with 0 after a cancel. No check settles this: one that looks for a backup also finds half of one.
+  /// The action exited with 0 after a cancel, so it may have finished or given up.
   case cancelled
+  /// The action was cut off, and now `unless` holds.
+  case unlessHolds
+  /// Found before a rollback: the action did not succeed, so the rollback may destroy what was there before.
+  case actionUnfinished
+
+  /// The action has ended, but nobody knows how far it got.
+  var isInterruption: Bool {
+    [.rebooted, .rebootedBeforeClaim, .directoryReplaced, .wrapperDied, .claimTorn, .outputLost, .cancelled].contains(self)
+  }
 
   /// The action may still be running. It is not restarted, and the next owner asks the host again before
   /// anyone decides.

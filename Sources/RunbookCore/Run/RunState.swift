@@ -199,9 +199,9 @@ package struct RunState: Sendable {
       retireAttempts(of: id)
       parts.taskLedger.skipRollback(id, by: by)
       parts.scopeLedger.reopenRollbacks()
-    case .doubtRaised(let id, .valueLost):
+    case .doubtRaised(let id, let doubt) where doubt == .valueLost || doubt == .actionUnfinished:
       retireAttempts(of: id)
-      parts.taskLedger.update(id) { $0.undo = .inDoubt(.valueLost) }
+      parts.taskLedger.update(id) { $0.undo = .inDoubt(doubt) }
     case .doubtRaised(let id, let doubt):
       guard let key = tasks[id]?.attempts.last, let known = attempts[key] else { break }
       parts.attemptLedger.abandon(key, doubt)
@@ -230,17 +230,17 @@ package struct RunState: Sendable {
     case .taskReinstated(let id): parts.taskLedger.reinstate(id)
     case .checksRetried(let id, _):
       let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
-      parts.taskLedger.update(id) { $0.retryChecks(rereading: outputs, at: time) }
+      let action = standingAction(of: id)?.id
+      parts.taskLedger.update(id) { $0.retryChecks(of: action, rereading: outputs, at: time) }
     case .noReturnOverridden, .runCopied: break
     case .doubtSettled(let id, let decision, let by):
       retireAttempts(of: id)
       if decision == .accept, tasks[id]?.isBeingUndone == true {
         noteRemainders(of: id, endingAs: .accepted(by: by.rawValue))
       }
-      let isOverdue = tasks[id].map(isOverdue) ?? false
-      let step = index.step(id.step)
+      let (step, action) = (index.step(id.step), standingAction(of: id)?.id)
       parts.taskLedger.update(id) {
-        $0.settle(decision, by: by, isOverdue: isOverdue, of: step, at: time)
+        $0.settle(decision, by: by, action: action, of: step, at: time)
       }
     case .taskReopened(let id, _): reopen(id)
     case .approvalLapsed(let id):

@@ -65,6 +65,13 @@ extension RunState {
     return scopes.sorted { rank($0).lexicographicallyPrecedes(rank($1)) }
   }
 
+  /// The tasks that a resume runs again because it reopens a scope around them.
+  var retriedWithTheirScopes: [TaskID] {
+    scopesToReopen.flatMap { ScopeReopening($0, in: self).tasks }.filter {
+      tasks[$0]?.isUndoneWell == false
+    }
+  }
+
   /// Whether the scope is an alternative and a later one has started.
   func isSuperseded(_ scope: Instance) -> Bool {
     guard let node = index.node(named: scope.path), index.isAlternative(node),

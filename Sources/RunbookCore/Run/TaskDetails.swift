@@ -21,6 +21,9 @@ enum TaskDetails: Codable, Hashable, Sendable {
     var changeLog: ChangeLog = .init()
     var isCheckingOutputs: Bool = false
     var answerDeadline: Timestamp?
+    var ruling: Ruling?
+    var rechecks: Int = 0
+    var uncheckedRollback: String?
 
     static let unset: Fields = .init()
   }
@@ -120,6 +123,23 @@ extension TaskState {
   var answerDeadline: Timestamp? {
     get { details.read { $0.answerDeadline } }
     set { if newValue != answerDeadline { details.change { $0.answerDeadline = newValue } } }
+  }
+
+  var ruling: Ruling? {
+    get { details.read { $0.ruling } }
+    set { if newValue != ruling { details.change { $0.ruling = newValue } } }
+  }
+
+  /// How often the checks have run without the action since the task was last reopened.
+  var rechecks: Int {
+    get { details.read { $0.rechecks } }
+    set { if newValue != rechecks { details.change { $0.rechecks = newValue } } }
+  }
+
+  /// The code of a rollback that has exited with 0, but whose checks have failed.
+  var uncheckedRollback: String? {
+    get { details.read { $0.uncheckedRollback } }
+    set { if newValue != uncheckedRollback { details.change { $0.uncheckedRollback = newValue } } }
   }
 
   /// Outputs that the present attempt has set.

@@ -18,17 +18,17 @@ package struct TaskState: Codable, Hashable, Identifiable, Sendable {
     case afterAction(check: Int)
     /// The action succeeded, but not all of its checks ran: they were interrupted, or read its outputs.
     case interrupted
-    /// The outcome is in doubt and the check decides it.
+    /// The outcome is in doubt. The checks are asked once, as evidence for the person who decides.
     case settling(Doubt)
-    /// A person accepted the task as done. Its outputs are still fetched for later steps.
-    case accepted(by: String, Doubt)
+    /// A person has said that the action is done. Its checks and outputs follow as usual.
+    case accepted(by: String)
   }
 
   package enum RollbackProgress: Codable, Hashable, Sendable {
     case none
     case inFlight
     indirect case polling(since: Timestamp, check: Int)
-    /// The rollback's outcome is in doubt, and the rollback's checks decide it.
+    /// The rollback's outcome is in doubt. Its checks are asked once, as evidence.
     indirect case settling(since: Timestamp, Doubt)
     case inDoubt(Doubt)
     case ended(TaskOutcome)
@@ -39,7 +39,7 @@ package struct TaskState: Codable, Hashable, Identifiable, Sendable {
   package var undo: RollbackProgress = .none
   /// Keys of all attempts, forward and rollback, oldest first.
   package var attempts: [AttemptKey] = []
-  /// Forward attempts since the task was last reopened: what `retry` counts.
+  /// Forward attempts since the task was last reopened.
   package var attemptsInSeries = 0
   /// The number of attempts at the time when the task was last reopened after a success.
   var attemptsBeforeRerun: Int = 0
@@ -66,12 +66,15 @@ package struct TaskState: Codable, Hashable, Identifiable, Sendable {
 
   package init(_ id: TaskID) { self.id = id }
 
+  /// What `retry` counts: the attempts, and the repeats of their checks.
+  package var tries: Int { attemptsInSeries + rechecks }
+
   package var outcome: TaskOutcome? {
     if case .ended(let outcome) = phase { return outcome }
     return nil
   }
 
-  /// The open doubt about the action or its rollback, for a person or a check to settle.
+  /// The open doubt about the action or its rollback, for a person to settle.
   package var doubt: Doubt? {
     switch (undo, phase) {
     case (.inDoubt(let doubt), _), (.none, .inDoubt(let doubt)): return doubt
@@ -79,15 +82,16 @@ package struct TaskState: Codable, Hashable, Identifiable, Sendable {
     }
   }
 
-  /// The task is in doubt, or its checks are settling the doubt, and its action may still be running.
-  var mayBeRunning: Bool {
+  /// The same, also while the checks are asked for evidence.
+  package var openDoubt: Doubt? {
     switch (undo, phase) {
-    case (.inDoubt(let doubt), _), (.settling(_, let doubt), _), (.none, .inDoubt(let doubt)),
-      (.none, .polling(_, .settling(let doubt))):
-      doubt.mayBeRunning
-    case (.none, _), (.inFlight, _), (.polling, _), (.ended, _): false
+    case (.settling(_, let doubt), _), (.none, .polling(_, .settling(let doubt))): doubt
+    default: doubt
     }
   }
+
+  /// The task is in doubt, and its action may still be running.
+  var mayBeRunning: Bool { openDoubt?.mayBeRunning == true }
 
   /// Neither the action nor its checks are underway, and the rollback has not begun.
   package var isAtRest: Bool {

@@ -13,8 +13,7 @@ package struct WaitingCheck: Sendable {
     switch (task.undo, task.phase) {
     case (.polling(let start, let check), _), (.none, .polling(let start, .afterAction(let check))):
       (since, first) = (start, check)
-    case (.settling(let start, _), _), (.none, .polling(let start, .interrupted)),
-      (.none, .polling(let start, .settling)):
+    case (.none, .polling(let start, .interrupted)), (.none, .polling(let start, .accepted)):
       (since, first) = (start, nil)
     default: return nil
     }

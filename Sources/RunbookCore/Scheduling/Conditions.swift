@@ -77,14 +77,21 @@ extension RunState {
     return value != .bool(!check.isNegated)
   }
 
-  /// Whether `if interrupted rerun` settles the task's doubt. Never if the action may still be running. One
-  /// owner makes as many attempts as `retry` allows, at least two; after that a person must decide.
+  /// Whether what is in doubt starts again without a person, because it is safe to repeat. Never if it may still be
+  /// running. One owner makes as many attempts as `retry` allows, at least two; after that a person must decide.
   func isRerunByItself(_ id: TaskID) -> Bool {
-    guard let task = tasks[id], let step = index.step(id.step), step.rerunIfInterrupted,
-      !(task.doubt?.mayBeRunning ?? false), let since = owner.since
+    guard let task = tasks[id], let doubt = task.openDoubt, doubt.isInterruption,
+      let since = owner.since
+    else { return false }
+    let purpose: Attempt.Purpose = task.undo == .none ? .forward : .rollback
+    // A built-in action relies on its notes, which a new state directory lacks.
+    guard let step = step(of: id, purpose),
+      purpose == .rollback
+        ? step.isUndoneAnytime == true
+        : step.rerunIfInterrupted || step.isSafeToRepeat && doubt != .directoryReplaced
     else { return false }
     let own = task.attempts.compactMap { self.attempts[$0] }
-      .count { $0.attempt.purpose == .forward && $0.startedAt >= since }
+      .count { $0.attempt.purpose == purpose && $0.startedAt >= since }
     return own < max(2, retryPolicy(step).attempts)
   }
 

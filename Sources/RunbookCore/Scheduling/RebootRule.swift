@@ -1,5 +1,5 @@
 /// A shutdown ends running actions with a signal, which says nothing about their success. So a signal that
-/// is followed by a new boot id is a doubt, not a failure, and the step's check decides it.
+/// is followed by a new boot id is a doubt, not a failure. If it has only ended a check, that check is asked again.
 enum RebootRule {
   /// Milliseconds to wait for the connection to drop after a signal that a shutdown sends.
   private static let gracePeriod: Int = 2000
@@ -18,7 +18,11 @@ enum RebootRule {
       return !Participation(of: pass.state.site(of: id), in: pass.state).isGivenUp
         || isShuttingDown && !pass.state.goesOn(without: id)
     }
-    if raisesDoubt(id, attempt.attempt.purpose, &pass) { return true }
+    if hasRebooted(since: attempt, pass.state) {
+      let isDone = attempt.attempt.purpose == .forward && attempt.end?.status == 0
+      pass.record(isDone ? .roundBegun(id, .outputs) : .doubtRaised(id, .rebooted))
+      return true
+    }
     let period = isShuttingDown ? shutdownPeriod : gracePeriod
     guard isShuttingDown || shutdownStatuses.contains(attempt.end?.status ?? 0),
       let endedAt = attempt.endedAt, pass.now < endedAt + period
@@ -27,20 +31,27 @@ enum RebootRule {
     return true
   }
 
-  /// Puts the task in doubt if its last attempt ended by a signal and its host has rebooted since. Also asked
+  /// Puts the task in doubt if its last action ended by a signal and its host has rebooted since. This is asked
   /// before each further attempt, because a slow shutdown outlasts the grace period.
   static func raisesDoubt(_ id: TaskID, _ purpose: Attempt.Purpose, _ pass: inout SchedulingPass)
     -> Bool
   {
     guard let key = pass.state.tasks[id]?.attempts.last, let attempt = pass.state.attempts[key],
-      attempt.attempt.purpose == purpose, !attempt.wasInDoubt, endedBySignal(attempt),
-      let bootID = attempt.bootID, let host = pass.state.hosts[pass.state.site(of: id)],
-      host.bootID != bootID,
-      // For a local step, another boot id may only mean that the run has moved to another machine.
-      id.target != .local || host.directoryID == attempt.directoryID
+      attempt.attempt.purpose == purpose, attempt.end?.status != 0, endedBySignal(attempt),
+      purpose == .rollback || pass.state.ruling(on: id) == nil,
+      hasRebooted(since: attempt, pass.state)
     else { return false }
     pass.record(.doubtRaised(id, .rebooted))
     return true
+  }
+
+  private static func hasRebooted(since attempt: AttemptState, _ state: RunState) -> Bool {
+    guard !attempt.wasInDoubt, let bootID = attempt.bootID,
+      let host = state.hosts[state.site(of: attempt.task)]
+    else { return false }
+    // For a local step, another boot id may only mean that the run has moved to another machine.
+    return host.bootID != bootID
+      && (attempt.task.target != .local || host.directoryID == attempt.directoryID)
   }
 
   /// Whether a signal that the engine did not send ended the action, or a probe after it.

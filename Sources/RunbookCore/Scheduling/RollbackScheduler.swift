@@ -171,13 +171,14 @@ enum RollbackScheduler {
         isActive = true
       }
       switch task.phase {
-      // A change that stays finishes its checks: if it failed here, a resume would repeat it.
+      // A change that stays finishes its checks.
       case .polling
       where !barrier.isEmpty && step.changesHost
         && (step.reasonForNoRollback != nil || !pass.state.isBeyond(barrier, id.instance)):
         if TaskScheduler(step).run(id, mayStart: false, &pass) == .active { isActive = true }
       case .toCome, .ended: continue
-      case .inDoubt(let doubt) where step.canBeUndoneAsItIs && !doubt.mayBeRunning: continue
+      case .inDoubt(let doubt)
+      where (step.canBeUndone || step.isSafeToRepeat) && !doubt.mayBeRunning: continue
       case .inFlight, .polling, .pausing, .inDoubt:
         let tasks = TaskScheduler(step, isUndoing: true)
         if tasks.run(id, mayStart: false, &pass) == .active { isActive = true }
@@ -186,10 +187,12 @@ enum RollbackScheduler {
     return isActive ? .active : .ended
   }
 
-  /// Before anything is undone, checks for all file actions whether someone has changed their files since.
+  /// Before anything is undone, asks about the actions that did not succeed, and checks for all file actions whether
+  /// someone has changed their files since.
   private static func compare(_ ids: [TaskID], _ pass: inout SchedulingPass) -> Advancement {
     var progress = Advancement.ended
     for id in ids {
+      if TaskRollback.asksForReason(id, &pass) { progress = .active }
       guard let task = pass.state.tasks[id], task.undo == .none || task.undo == .inDoubt(.changed),
         task.changeLog.hasRecords
           ? UndoPlan(of: id, in: pass.state).passes.first?.step.rollback == .byAction

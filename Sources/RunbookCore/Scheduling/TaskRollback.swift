@@ -15,6 +15,20 @@ enum TaskRollback {
     return UndoPlan.earlierEnd(of: id, in: pass.state) == nil ? advance(id, &pass) : .active
   }
 
+  /// Returns true while the rollback of an action that did not succeed waits for a person. A temporary change that a
+  /// rollback makes again has succeeded before.
+  static func asksForReason(_ id: TaskID, _ pass: inout SchedulingPass) -> Bool {
+    guard pass.state.tasks[id]?.undo == TaskState.RollbackProgress.none else {
+      return pass.state.tasks[id]?.undo == .inDoubt(.actionUnfinished)
+    }
+    guard pass.state.cancelledBy == nil, pass.state.rollbackLacksReason(id),
+      !pass.state.isLeftBehind(id),
+      !pass.state.reinstated.contains(id)
+    else { return false }
+    pass.record(.doubtRaised(id, .actionUnfinished))
+    return true
+  }
+
   private static func advance(_ id: TaskID, _ step: Step, _ pass: inout SchedulingPass)
     -> Advancement
   {
@@ -27,12 +41,22 @@ enum TaskRollback {
         return .ended
       }
       guard pass.state.cancelledBy == nil else { return .idle }
+      if asksForReason(id, &pass) { return .active }
       // Take the locks first: another run may have started on these hosts since this run stopped.
       guard pass.state.owner.refusedLocks.isEmpty else { return .idle }
-      return pass.state.hostsToLock.isEmpty ? AttemptStarter.start(id, .rollback, &pass) : .active
+      guard pass.state.hostsToLock.isEmpty else { return .active }
+      guard pass.state.keepsRollback(of: id) else {
+        return AttemptStarter.start(id, .rollback, &pass)
+      }
+      pass.record(.checksRetried(id, by: nil))
+      return .active
     // Its own rollback does nothing, so there is nothing to decide.
     case .inDoubt where step.undoneBy != nil: return pass.endRollback(id, .done)
-    case .inDoubt: return .active
+    case .inDoubt:
+      if pass.state.cancelledBy == nil, pass.state.isRerunByItself(id) {
+        pass.record(.doubtSettled(id, .rerun, by: .runbook))
+      }
+      return .active
     case .ended(let outcome): return outcome.isGood ? .ended : .failed
     case .inFlight:
       guard let key = task.attempts.last, let attempt = pass.state.attempts[key] else {
@@ -43,7 +67,7 @@ enum TaskRollback {
         return .active
       }
       if RebootRule.defersFailure(of: attempt, &pass) { return .active }
-      if case .complete = end.verdict { return conclude(id, step, .done, &pass) }
+      if case .complete = end.verdict { return conclude(id, step, &pass) }
       if end.verdict == .actionFailed, end.status == Remainder.status, !end.timedOut,
         !end.cancelled,
         Remainder.mayBeAdmitted(by: step, pass.state.plan.environments[step.environment])
@@ -64,22 +88,30 @@ enum TaskRollback {
         task.failedCheck.flatMap {
           step.rollbackChecks.dropFirst($0).first?.within == nil ? nil : $0
         } ?? first
-      return poll(id, step, task, since: since, at: position, settling: nil, &pass)
-    case .settling(let since, let doubt):
-      return poll(id, step, task, since: since, at: task.failedCheck ?? 0, settling: doubt, &pass)
+      return poll(id, step, task, since: since, at: position, &pass)
+    // The rollback itself is done. A shutdown has ended one of its checks.
+    case .settling(let since, _)
+    where task.attempts.last.flatMap({ pass.state.attempts[$0] })?.end?.status == 0:
+      return poll(id, step, task, since: since, at: task.failedCheck ?? 0, &pass)
+    case .settling(_, let doubt):
+      if task.lastPoll != nil || pass.state.isRerunByItself(id) {
+        pass.record(.doubtRaised(id, doubt))
+      } else {
+        pass.request(.poll(id), for: id)
+      }
+      return .active
     }
   }
 
-  /// Polls a rollback's checks until they hold or time runs out. If they fail to settle a
-  /// doubt, a person must decide.
+  /// Polls a rollback's checks until they hold or time runs out.
   private static func poll(
     _ id: TaskID, _ step: Step, _ task: TaskState, since: Timestamp, at position: Int,
-    settling doubt: Doubt?, _ pass: inout SchedulingPass
+    _ pass: inout SchedulingPass
   ) -> Advancement {
     guard !step.rollbackChecks.isEmpty else { return pass.endRollback(id, .done) }
     let next = pass.state.nextPoll(at: task)
     if case .complete? = task.lastPoll?.verdict, next == nil {
-      return conclude(id, step, doubt == nil ? .done : .doneByCheck, &pass)
+      return conclude(id, step, &pass)
     }
     let asking =
       next.map(PollTime.at)
@@ -87,10 +119,7 @@ enum TaskRollback {
         of: step.rollbackChecks, at: position, step.environment, task, answers: task.undoAnswers,
         since: since, atOnce: true, now: pass.now)
     switch asking {
-    case .over:
-      guard let doubt else { return fail(id, .check(task.failedCheck ?? position), &pass) }
-      pass.record(.doubtRaised(id, doubt))
-      return .active
+    case .over: return fail(id, .check(task.failedCheck ?? position), &pass)
     case .at(let due):
       if pass.now < due {
         pass.request(.wake(due))
@@ -102,11 +131,11 @@ enum TaskRollback {
   }
 
   /// All checks on the host hold. What remains: expressions.
-  private static func conclude(
-    _ id: TaskID, _ step: Step, _ outcome: TaskOutcome, _ pass: inout SchedulingPass
-  ) -> Advancement {
+  private static func conclude(_ id: TaskID, _ step: Step, _ pass: inout SchedulingPass)
+    -> Advancement
+  {
     guard let position = falseCheck(of: id, step, pass.state) else {
-      return pass.endRollback(id, outcome)
+      return pass.endRollback(id, .done)
     }
     return fail(id, .check(position), &pass)
   }

@@ -33,6 +33,14 @@ struct TaskScheduler {
       return follow(id, task, &pass)
     case .polling(_, .afterAction) where Participation(of: id, in: pass.state).isGone:
       return pass.end(id, .abandoned)
+    case .polling(_, .settling(let doubt)):
+      // The checks' answers are only shown to the person who decides.
+      if task.lastPoll != nil || pass.state.isRerunByItself(id)
+        || pass.loss(requesting: .poll(id), for: id) != nil
+      {
+        pass.record(.doubtRaised(id, doubt))
+      }
+      return .active
     case .polling(let since, let polling):
       guard pass.waits else { return follow(id, task, &pass) }
       return poll(id, task, since: since, polling, &pass)
@@ -53,7 +61,8 @@ struct TaskScheduler {
         pass.request(.wake(until))
         return .active
       }
-      return AttemptStarter.start(id, .forward, &pass)
+      return pass.state.keepsAction(of: id)
+        ? recheck(id, &pass) : AttemptStarter.start(id, .forward, &pass)
     case .inDoubt:
       guard pass.state.isRerunByItself(id), !pass.gate.isBarred, !isUndoing else { return .active }
       pass.record(.doubtSettled(id, .rerun, by: .runbook))
@@ -96,6 +105,7 @@ struct TaskScheduler {
       case .failure(let reason): if pass.waits { return pass.end(id, .failed(reason.failure)) }
       }
     }
+    if pass.state.keepsAction(of: id) { return recheck(id, &pass) }
     for (position, check) in step.requires.enumerated() where pass.state.isFalse(check, id, step) {
       let absence = pass.absentValues(of: id).failure(ofRequirement: check, step)
       return pass.end(id, .failed(absence ?? .require(position)))
@@ -124,6 +134,12 @@ struct TaskScheduler {
     return conclude(id, &pass)
   }
 
+  /// Repeats what has failed after an action that is done.
+  private func recheck(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
+    pass.record(.checksRetried(id, by: nil))
+    return .active
+  }
+
   /// Follows the task's attempt in flight, or handles its result.
   private func follow(_ id: TaskID, _ task: TaskState, _ pass: inout SchedulingPass) -> Advancement
   {
@@ -143,6 +159,7 @@ struct TaskScheduler {
     switch end.verdict {
     case .complete: return conclude(id, &pass)
     case .satisfied:
+      if let progress = refuseToSkip(id, &pass) { return progress }
       guard let problem = outputs.take(id, &pass) else { return satisfy(id, &pass) }
       let failure = problem.failure
       guard case .unanswered = problem, task.attemptsInSeries == 1,
@@ -176,6 +193,21 @@ struct TaskScheduler {
       return pass.end(id, .failed(end.isFailedDownload ? .download(reason) : .notStarted(reason)))
     case .alreadyClaimed, .interrupted:
       preconditionFailure("attempt \(key) came back as \(end.verdict): it is to be followed")
+    }
+  }
+
+  /// An action that got halfway may have made its own `unless` true, as `mkdir v2; tar …` does for `test -d v2`. So the
+  /// task stays failed or in doubt. Checks can show that a failure has been mended, but not that an action which was cut
+  /// off has finished. A single file is replaced atomically, and so is never half there.
+  private func refuseToSkip(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement? {
+    if step.action?.file != nil, step.action?.transfer?.isDirectory != true { return nil }
+    switch ActionStanding(of: id, in: pass.state) {
+    case .none, .done: return nil
+    case .failed where !step.checks.isEmpty: return nil
+    case .failed, .stopped: return pass.end(id, .failed(.unfinished))
+    case .unknown:
+      pass.record(.doubtRaised(id, .unlessHolds))
+      return .active
     }
   }
 
@@ -218,50 +250,24 @@ struct TaskScheduler {
     _ id: TaskID, _ task: TaskState, since: Timestamp, _ polling: TaskState.Polling,
     _ pass: inout SchedulingPass
   ) -> Advancement {
-    // Stop polling a task that will be rolled back whatever its checks say. A doubt must still be resolved.
-    switch polling {
-    case .afterAction where isUndoing, .interrupted where isUndoing:
-      return pass.end(id, .failed(.cancelled))
-    case .afterAction, .interrupted, .settling, .accepted: break
+    // Stop polling a task that will be rolled back whatever its checks say.
+    if isUndoing { return pass.end(id, task.acceptance ?? .failed(.cancelled)) }
+    // With nothing to ask, an accepted task does not need its host, which may be unreachable.
+    if task.acceptance != nil, !step.checks.contains(where: \.isAskedOnHost),
+      step.outputs.allSatisfy({ $0.source == nil })
+    {
+      return conclude(id, &pass)
     }
-    if case .accepted(let by, let doubt) = polling {
-      return takeAsDone(id, task, by: by, doubt, &pass)
-    }
-    if let due = pass.state.nextPoll(at: task) { return ask(id, polling, at: due, &pass) }
-    let position: Int
-    if case .checkFailed(let failed)? = task.lastPoll?.verdict {
-      position = failed
-    } else if case .afterAction(let failed) = polling {
-      position = failed
-    } else {
-      position = 0
-    }
-    var isSettling = false
-    var isAtOnce = true
-    switch polling {
-    case .settling: isSettling = true
-    case .interrupted, .accepted: break
-    case .afterAction: isAtOnce = false
-    }
+    if let due = pass.state.nextPoll(at: task) { return ask(id, at: due, &pass) }
+    var first: Int?
+    if case .afterAction(let failed) = polling { first = failed }
+    let position = task.failedCheck ?? first ?? 0
     if let last = task.lastPoll {
       switch last.verdict {
-      case .complete:
-        guard isSettling else { return conclude(id, &pass) }
-        if let failure = outputs.take(id, &pass)?.failure { return fail(id, failure, &pass) }
-        // The action's printed output may be incomplete, so it can't serve as a value: the task
-        // stays in doubt.
-        if outputs.isIncomplete(id, pass.state) { break }
-        if ownOutputChecks.begin(id, &pass) { return .active }
-        if let position = step.checks.firstIndex(where: { pass.state.isFalse($0, id, step) }) {
-          return fail(id, .check(position), &pass)
-        }
-        // No check shows that the step's `apply` has run. The host knows whether it is still pending.
-        guard step.apply != nil, !isUndoing else { return pass.end(id, .doneByCheck) }
-        return applyAlone(id, &pass)
+      case .complete: return conclude(id, &pass)
       case .outputFailed(let output, _):
-        let failure: Failure = outputs.failure(at: output, last, task.lastAnswers)
-        return isSettling ? fail(id, failure, &pass) : failOutput(id, failure, &pass)
-      case .checkFailed where !isSettling && ownOutputChecks.awaitsNewValues(position):
+        return failOutput(id, outputs.failure(at: output, last, task.lastAnswers), &pass)
+      case .checkFailed where ownOutputChecks.awaitsNewValues(position):
         return ownOutputChecks.reread(id, for: position, &pass)
           ? .active : fail(id, .check(position), &pass)
       case .checkFailed, .requireFailed, .unlessCannotTell, .satisfied, .actionFailed, .notStarted,
@@ -269,38 +275,21 @@ struct TaskScheduler {
         break
       }
     }
-    if case .settling(let doubt) = polling, task.lastPoll?.verdict == .complete {
-      pass.record(.doubtRaised(id, doubt))
-      return .active
-    }
-    let due: Timestamp
     switch pass.state.nextPollTime(
       of: step.checks, at: position, step.environment, task, answers: task.lastAnswers,
-      since: since, atOnce: isAtOnce, now: pass.now)
+      since: since, atOnce: first == nil, now: pass.now)
     {
-    case .at(let time): due = time
-    case .over:
-      switch polling {
-      case .afterAction, .interrupted: return fail(id, .check(position), &pass)
-      case .settling(let doubt), .accepted(_, let doubt):
-        pass.record(.doubtRaised(id, doubt))
-        return .active
-      }
+    case .at(let due): return ask(id, at: due, &pass)
+    case .over: return fail(id, .check(position), &pass)
     }
-    return ask(id, polling, at: due, &pass)
   }
 
   /// Polls the task's checks once `due` is reached.
-  private func ask(
-    _ id: TaskID, _ polling: TaskState.Polling, at due: Timestamp, _ pass: inout SchedulingPass
-  ) -> Advancement {
+  private func ask(_ id: TaskID, at due: Timestamp, _ pass: inout SchedulingPass) -> Advancement {
     if pass.now < due {
       pass.request(.wake(due))
     } else if let reason = pass.loss(requesting: .poll(id), for: id) {
-      switch polling {
-      case .afterAction, .interrupted: return pass.end(id, .failed(.unreachable(reason)))
-      case .settling(let doubt), .accepted(_, let doubt): pass.record(.doubtRaised(id, doubt))
-      }
+      return pass.end(id, .failed(.unreachable(reason)))
     }
     return .active
   }
@@ -354,7 +343,8 @@ struct TaskScheduler {
     if step.question != nil, pass.state.tasks[id]?.confirmedBy == nil {
       return awaitAnswer(id, &pass)
     }
-    return pass.settle(pass.values(of: id).ofAnswer, of: id) ?? pass.end(id, .done)
+    return pass.settle(pass.values(of: id).ofAnswer, of: id)
+      ?? pass.end(id, pass.state.tasks[id]?.acceptance ?? .done)
   }
 
   /// With a `timeout`, the owner stays until the answer or the deadline, so that the failure policy applies in time.
@@ -393,50 +383,24 @@ struct TaskScheduler {
       ? .active : fail(id, failure, &pass)
   }
 
-  /// Schedules another attempt if `retry` allows one and nothing of the last is left running; otherwise fails the task.
+  /// Schedules another try if `retry` allows one and nothing of the last is left running; otherwise fails the task.
   private func fail(_ id: TaskID, _ failure: Failure, _ pass: inout SchedulingPass) -> Advancement {
     if repeatIfCorrected(id, &pass) { return .active }
     let policy = pass.state.retryPolicy(step)
     if pass.waits, pass.state.cancelledBy == nil, !isUndoing, pass.state.survivors(of: id).isEmpty,
       // There has been no attempt if an `unless` expression rules the action out.
-      let attempts = pass.state.tasks[id]?.attemptsInSeries, attempts > 0,
-      let pause = policy.pause(after: attempts)
+      let tries = pass.state.tasks[id]?.tries, tries > 0, let pause = policy.pause(after: tries)
     {
       pass.record(.retryScheduled(id, at: pass.now + pause, after: failure))
       return .active
     }
     return pass.end(id, .failed(failure))
   }
+}
 
-  /// Completes an accepted task. Outputs with `from` are still fetched; other outputs take whatever was kept
-  /// of the action's printed text. If an output still has no value, the task is in doubt again, because later
-  /// steps could only guess it.
-  private func takeAsDone(
-    _ id: TaskID, _ task: TaskState, by: String, _ doubt: Doubt, _ pass: inout SchedulingPass
-  ) -> Advancement {
-    if step.outputs.contains(where: { $0.source != nil }), task.outputFailure == nil {
-      guard let last = task.lastPoll else { return askOutputs(id, doubt, &pass) }
-      if last.verdict != .complete || outputs.take(id, &pass) != nil {
-        pass.record(.doubtRaised(id, doubt))
-        return .active
-      }
-    }
-    if task.outputFailure == nil, let key = outputs.attemptToRead(id, pass.state) {
-      pass.request(.readOutput(key))
-      return .active
-    }
-    guard !outputs.isIncomplete(id, pass.state) else {
-      pass.record(.doubtRaised(id, doubt))
-      return .active
-    }
-    return pass.end(id, .accepted(by: by))
-  }
-
-  private func askOutputs(_ id: TaskID, _ doubt: Doubt, _ pass: inout SchedulingPass) -> Advancement
-  {
-    if pass.loss(requesting: .poll(id), for: id) != nil {
-      pass.record(.doubtRaised(id, doubt))
-    }
-    return .active
+extension TaskState {
+  /// The outcome that it gets once its checks hold, if a person has accepted its action.
+  fileprivate var acceptance: TaskOutcome? {
+    if case .polling(_, .accepted(let by)) = phase { .accepted(by: by) } else { nil }
   }
 }

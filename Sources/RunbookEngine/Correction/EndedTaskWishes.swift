@@ -4,6 +4,8 @@ import RunbookCore
 struct EndedTaskWishes {
   /// Finished tasks to run again.
   private(set) var rerun: [TaskID] = []
+  /// Unfinished tasks whose action or rollback starts again, whatever has become of it.
+  private(set) var restarted: [TaskID] = []
   /// The reads and questions that use their outputs, and so run again too.
   private(set) var readers: [TaskID] = []
   /// Failed tasks that an operator has finished by hand. Only their checks run.
@@ -17,9 +19,18 @@ struct EndedTaskWishes {
       $0.outcome != nil && !state.isUndone($0.id) && state.index.step($0.id.step) != nil
         && !Participation(of: $0.id, in: state).isGone
     }.map(\.id)
+    let unfinished = state.tasks {
+      $0.isUndoneBadly
+        || !$0.hasSucceeded && $0.isAtRest && state.standingAction(of: $0.id) != nil
+          && !Participation(of: $0.id, in: state).isGone
+    }.map(\.id)
     for name in again {
-      rerun += try Self.tasks(name, among: ended, state).filter {
-        state.tasks[$0]?.hasSucceeded == true
+      for id in try Self.tasks(name, among: (ended + unfinished).withoutRepeats, state) {
+        if unfinished.contains(id) {
+          restarted.append(id)
+        } else if state.tasks[id]?.hasSucceeded == true {
+          rerun.append(id)
+        }
       }
     }
     // A command that has kept a step may be typed again. It does not vouch for that step's failed tasks.

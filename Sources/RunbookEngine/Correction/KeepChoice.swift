@@ -18,7 +18,7 @@ struct KeepChoice {
     _ wish: CorrectionReview.Wish, in state: RunState
   ) {
     // A corrected check that is still to pass leaves nothing behind.
-    let pending = Set((review.rechecked + review.retriedChecks).map(\.instance)).filter { place in
+    let pending = Set((review.rechecked + review.onlyChecked).map(\.instance)).filter { place in
       !state.tasks.values.contains { $0.id.instance == place && $0.hasSucceeded }
     }
     if state.rollbacks[Instance("")] == nil {
@@ -65,13 +65,13 @@ struct KeepChoice {
       var keeping = CorrectionOffer.Keeping(
         rerun: rerun.withoutRepeats, accepted: accepted.withoutRepeats, mixed: mixed)
       let renaming = StepRenaming(names: complete.adoption.renamed)
-      for id in ByHand.tasks(in: state) where ByHand.hasActed(id, in: state) {
-        let isAccepted = !wish.accepted.filter { !complete.used.contains($0) }.meaning(
-          [id], in: state
-        ).isEmpty
-        if isAccepted || complete.retriedChecks.contains(renaming(id)) {
+      for id in state.reopenable
+      where ActionStanding(of: id, in: state) == .done
+        && !complete.difference.removed.contains(id.step)
+      {
+        if state.keepsAction(of: id), !complete.actingAgain.contains(renaming(id)) {
           keeping.rechecked.append(id)
-        } else if !complete.difference.removed.contains(id.step) {
+        } else {
           keeping.actingAgain.append(id)
         }
       }

@@ -132,7 +132,7 @@ struct ForecastListing {
     case .group(let group, let problem): return row(.cannot("group \(group): \(problem)"))
     case .notStarted(let reason), .download(let reason): return row(.cannot(reason))
     case .unreachable(let reason): return row(.noAnswer(reason))
-    case .action, .cancelled, .unanswered: return row(.cannot("it would be cancelled"))
+    case .action, .cancelled, .unanswered, .unfinished: return row(.cannot("it would be cancelled"))
     }
   }
 

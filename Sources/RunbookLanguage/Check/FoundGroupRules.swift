@@ -27,7 +27,7 @@ struct FoundGroupRules {
       guard let writer = writers.first(where: { found[$0] != nil }),
         !lineage(of: readers).contains(where: writers.contains)
       else { continue }
-      warn(
+      loader.warn(
         .outputByHost,
         "only the hosts of `\(name(writer))` have `\(output)`, but `\(name(readers))` reads it here",
         at: origin, length: output.utf8.count + 1,
@@ -82,7 +82,7 @@ struct FoundGroupRules {
         group.isSingle != true,
         resolved.contains(group.id), lineage(of: group.id).dropFirst().contains(pool)
       else { continue }
-      warn(
+      loader.warn(
         .batchSelection,
         "`\(step.name)` runs on all hosts of `\(group.name)` in every batch of `\(name(pool))`",
         at: step.origin, length: step.name.utf8.count,
@@ -99,7 +99,7 @@ struct FoundGroupRules {
       rolled.contains(pool)
     else { return }
     let (selected, all) = (name(group), name(pool))
-    warn(
+    loader.warn(
       .batchSelection,
       "`\(word)` is skipped in every batch of `\(all)` that has no host of `\(selected)`",
       at: origin, length: word.utf8.count,
@@ -115,15 +115,4 @@ struct FoundGroupRules {
   }
 
   private func name(_ group: GroupID) -> String { plan.group(group)?.name ?? group }
-
-  private func warn(
-    _ code: DiagnosticCode, _ summary: String, at origin: Origin, length: Int, help: String
-  ) {
-    let place = loader.sources.first { $0.name == origin.file }.flatMap { file in
-      file.offset(of: origin).map {
-        Place(file, SourceRange($0, min($0 + length, file.bytes.count)))
-      }
-    }
-    loader.report(Diagnostic(code, summary, at: place, help: help, severity: .warning))
-  }
 }

@@ -74,6 +74,11 @@ struct StepRules: FilePass {
     var isRefused = false
     if case .refused = rollback { isRefused = true }
     if case .byAction(let checks, _) = rollback {
+      if undoesItself, let anytime = step.rollbackAnytime {
+        report(
+          .needlessRollback, "`anytime` needs rollback code", anytime,
+          help: "remove it; a built-in rollback is always safe")
+      }
       if undoesItself { return }
       guard checks.isEmpty else {
         return report(.emptyBlock, "this `rollback` runs nothing", keyword, help: "add `run CODE`")

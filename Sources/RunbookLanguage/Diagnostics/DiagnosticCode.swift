@@ -72,6 +72,7 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case contentPipeline = "R325"
   case badLine = "R326"
   case idleValidation = "R327"
+  case rollbackAsks = "R328"
   case actionPipeline = "R340"
   case lostErrexit = "R341"
   case bashSyntax = "R342"

@@ -128,8 +128,8 @@ extension Keyword {
       )
     case .rollback:
       (
-        "rollback [at end] CODE | { run CODE check CHECK }",
-        "Undoes the step. With `at end`, it runs when the enclosing block ends."
+        "rollback [at end] [anytime] CODE | { run CODE check CHECK }",
+        "Undoes the step. With `at end`, it runs when the enclosing block ends. With `anytime`, it is safe even after a failed action."
       )
     case .no: ("no rollback \"WHY\"", "A rollback leaves this step's changes in place.")
     case .point:

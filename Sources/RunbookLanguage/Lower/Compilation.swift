@@ -44,6 +44,7 @@ final class Compilation {
     plan.body = body
     secretOutputs.check(plan)
     SummaryRules.check(plan, in: scope)
+    AutomaticRollbackRules.check(plan, loader)
     FoundGroupRules(plan, loader).check()
     return main.tree.kind == .runbook ? plan : nil
   }

@@ -62,6 +62,9 @@ struct RollbackBlockLowering: FilePass {
     let code = step.action?.code ?? Code(text: ":", origin: step.origin)
     result.rollback = .code(code, checks: step.checks)
     (result.action, result.checks) = (nil, [])
+    (result.rerunIfInterrupted, result.isUndoneAnytime) = (
+      false, step.rerunIfInterrupted ? true : nil
+    )
     (result.rollbackBlock, result.undoneBy) = (block, nil)
     return result
   }
@@ -74,7 +77,6 @@ struct RollbackBlockLowering: FilePass {
       "`unless`": !step.unless.isEmpty,
       "`output`": !step.outputs.isEmpty,
       "`retry`": step.retry != nil,
-      "`if interrupted rerun`": step.rerunIfInterrupted,
       "`on failure`": step.onFailure != .stop,
       "`on any`": step.isOnAnyHost == true,
       "`lasting`": step.checks.contains(where: \.isLasting),

@@ -64,6 +64,7 @@ struct StepLowering: FilePass {
     (step.validate, step.builtInRollbackChecks) = (validate, rollbackChecks)
     step.parentsMode = syntax.action?.parents.map { literalRules.mode(of: $0) }
     if syntax.rollbackAtEnd != nil { step.isUndoneAtEnd = true }
+    if syntax.rollbackAnytime != nil { step.isUndoneAnytime = true }
     step.apply = syntax.apply.map {
       codeLowering.lower($0.code, .init(role: .action, group: group))
     }

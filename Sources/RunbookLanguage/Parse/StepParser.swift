@@ -228,7 +228,7 @@ struct StepParser: Grammar {
     return true
   }
 
-  /// `rollback [at end] CODE`, `rollback [at end] { run CODE check CHECK }` or `no rollback "why"`.
+  /// `rollback [at end] [anytime]` with `CODE` or `{ run CODE check CHECK }`, or `no rollback "why"`.
   private func rollback(_ form: Keyword, into step: StepSyntax) -> Bool {
     let keyword = current.range
     advance()
@@ -248,7 +248,7 @@ struct StepParser: Grammar {
         return false
       }
       rollback = .refused(reason, keyword: keyword.through(cursor.tokens[cursor.index - 2].range))
-    } else if cursor.isWord("at"), !current.isFirstOnLine, !atEnd(of: step) {
+    } else if !rollbackOptions(of: step) {
       step.rollback = step.rollback ?? .damaged
       return false
     } else if step.rollbackAtEnd != nil, !cursor.beginsCode(), current.kind != .leftBrace,
@@ -285,12 +285,15 @@ struct StepParser: Grammar {
     return true
   }
 
-  /// `at end` after `rollback`.
-  private func atEnd(of step: StepSyntax) -> Bool {
-    let start = current.range
-    advance()
-    guard optionParser.require("end") else { return false }
-    step.rollbackAtEnd = start.through(cursor.tokens[cursor.index - 1].range)
+  /// `at end` and `anytime` after `rollback`, in either order.
+  private func rollbackOptions(of step: StepSyntax) -> Bool {
+    while !current.isFirstOnLine, cursor.isWord("at") || cursor.isWord("anytime") {
+      let (start, isAtEnd) = (current.range, cursor.isWord("at"))
+      advance()
+      guard !isAtEnd || optionParser.require("end") else { return false }
+      let range = start.through(cursor.tokens[cursor.index - 1].range)
+      if isAtEnd { step.rollbackAtEnd = range } else { step.rollbackAnytime = range }
+    }
     return true
   }
 

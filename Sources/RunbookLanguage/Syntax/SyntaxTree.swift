@@ -359,6 +359,7 @@ final class StepSyntax {
   var rollback: RollbackSyntax?
   /// `at end`
   var rollbackAtEnd: SourceRange?
+  var rollbackAnytime: SourceRange?
   var apply: ApplySyntax?
   var outputs: [OutputSyntax] = []
   var retry: RetrySyntax?

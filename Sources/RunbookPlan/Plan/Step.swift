@@ -30,6 +30,8 @@ package struct Step: Codable, Hashable, Sendable {
   package var keepsNothing: Bool?
   /// `rollback at end`: the step is undone when its enclosing block ends, whatever the outcome.
   package var isUndoneAtEnd: Bool?
+  /// `rollback anytime`: the rollback is safe however far the action got, and safe to repeat.
+  package var isUndoneAnytime: Bool?
   /// `apply CODE` of a step that changes files: run on the host after each change, until it succeeds.
   package var apply: Code?
   /// `validate CODE`: must accept the new file before it is installed.
@@ -202,11 +204,18 @@ extension Step {
   /// The step writes, moves or copies files, which triggers `apply`.
   package var changesFiles: Bool { action?.changesFiles ?? false }
 
-  /// The step can be rolled back while in doubt: its rollback finds out on the host how far the action got,
-  /// or does not need to know.
-  package var canBeUndoneAsItIs: Bool {
-    if rollback == .byAction, action?.recovery == .undoableAtAnyPoint { return true }
-    return rerunIfInterrupted || isApply ?? false
+  /// The action may start again after an interruption. Built-in actions find out on the host what is left to do, and
+  /// an `apply` is pending until it has succeeded.
+  package var isSafeToRepeat: Bool {
+    guard case .run? = action else { return changesHost }
+    return rerunIfInterrupted || isApply == true
+  }
+
+  /// The step's rollback runs after an action that did not succeed only if a `require` or an `unless` has preceded that
+  /// action, or if a person says so.
+  package var needsReasonToUndo: Bool {
+    guard case .code = rollback, changesHost, undoneBy == nil else { return false }
+    return !isSafeToRepeat && isUndoneAnytime != true
   }
 
   /// The text of the step's `confirm` or `ask`.

@@ -105,6 +105,8 @@ package struct ReportWords: Sendable {
     case .output(let name, let why):
       self("output \(name): \(why)", "résultat \(name) : \(why)")
     case .unanswered: self("nobody answered in time", "personne n'a répondu à temps")
+    case .unfinished:
+      self(FailureWords.of(failure), "l'action n'a pas abouti, et a peut-être elle-même rendu `unless` vrai")
     case .download(let why): self(.failedDownload(why))
     case .notStarted(let why): self("not started: \(why)", "non démarré : \(why)")
     case .group(let group, let why): self("group \(group): \(why)", "groupe \(group) : \(why)")
@@ -140,6 +142,12 @@ package struct ReportWords: Sendable {
     case .valueLost:
       self(
         "its rollback needs a value that is lost or was corrected", "son retour arrière dépend d'une valeur perdue ou corrigée")
+    case .unlessHolds:
+      self(FailureWords.of(doubt, host: nil), "l'action a été interrompue, et a peut-être elle-même rendu `unless` vrai")
+    case .actionUnfinished:
+      self(
+        FailureWords.of(doubt, host: nil),
+        "l'action n'a pas abouti : son retour arrière pourrait détruire ce qui existait déjà")
     case .changed, .edited:
       self("its files have been modified since", "ce qu'elle a laissé a été modifié depuis")
     }

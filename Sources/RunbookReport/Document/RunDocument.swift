@@ -127,7 +127,7 @@ package struct RunDocument: Sendable {
       case .closeRequested(let by): decide(.closed, nil, by)
       case .rewindStarted(let rewind):
         decide(.rewound, nil, rewind.by, rewind.places.map(\.path).withoutRepeats.joined(separator: ", "))
-      case .checksRetried(let id, let by): decide(.rechecked, id, by)
+      case .checksRetried(let id, let by?): decide(.rechecked, id, by)
       case .adopted(let adoption): decide(.adopted, nil, adoption.by)
       default: break
       }

@@ -171,8 +171,8 @@ package struct ClosingText {
     case .rollback:
       return offer(RollbackPreview(state).isComplete ? "To roll back" : "To undo the steps that can be undone")
     case .rollbackPastPointOfNoReturn: return NoReturnText(state, commands: commands).overrideHint
-    case .recheck(let names):
-      return offer("A resume may run \(Words.list(names)) again. To repeat only the checks")
+    case .actAgain(let names):
+      return offer("A plain resume does not run the code of \(Words.list(names)) again. To run it again")
     case .finishedByHand(let names): return offer("If you finish \(Words.list(names)) by hand")
     case .skipRollback where state.reinstated.contains { state.tasks[$0]?.hasFailed == true }:
       return offer("To roll back without that temporary change")

@@ -5,6 +5,7 @@ package enum Detail: String {
   case found = "Found"
   case toDo = "To do"
   case ran = "Ran"
+  case code = "Code"
   case answer = "Answer"
   case output = "Output"
   case log = "Log"

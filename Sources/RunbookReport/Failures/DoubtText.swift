@@ -10,7 +10,7 @@ package struct DoubtText {
 
   package var lines: [Line] {
     state.openDoubts.flatMap { open in
-      ([.changed, .edited].contains(open.doubt) ? changed(open.tasks) : block(open.tasks[0], open.doubt)) + decisions(open)
+      ([.changed, .edited].contains(open.doubt) ? changed(open.tasks) : block(open.tasks, open.doubt)) + decisions(open)
     }
   }
 
@@ -35,14 +35,15 @@ package struct DoubtText {
 
   private static let mostFiles = 8
 
-  private func block(_ id: TaskID, _ doubt: Doubt) -> [Line] {
+  private func block(_ ids: [TaskID], _ doubt: Doubt) -> [Line] {
+    let id = ids[0]
     guard let task = state.tasks[id], let step = state.index.step(id.step) else { return [] }
     var head = Line()
     head.append(ShownState.inDoubt.glyph)
     var isRollback = false
     if case .inDoubt = task.undo { isRollback = true }
     head.append(
-      " " + (isRollback ? "the rollback of " : "") + id.step + state.place([id]), .strong)
+      " " + (isRollback ? "the rollback of " : "") + id.step + state.place(ids), .strong)
     if doubt == .valueLost, let mixed = MixedRollback(of: id, in: state) {
       head.append(": not started, because it would mix two versions")
       return [head, Detail.cause.line(mixed.text)] + lostValues(id)
@@ -51,10 +52,14 @@ package struct DoubtText {
       head.append(": not started, because it needs a value that is lost")
       return [head] + lostValues(id)
     }
+    if doubt == .actionUnfinished {
+      head.append(": not started, because it may destroy what was there before")
+      let cause = "the action " + (task.hasFailed ? "did not succeed" : "may not have succeeded")
+      return [head, Detail.cause.line(cause + ", and the step has no `unless` or `require`")]
+        + Detail.code.lines(RollbackCode(of: id, in: state).lines)
+    }
     head.append(": unknown whether it completed")
-    var lines = [head] + known(task, doubt)
-    if !isRollback, let asked = asked(task, step) { lines.append(Detail.check.line(asked)) }
-    return lines
+    return [head] + known(task, doubt) + Detail.check.lines(evidence(task, step, isRollback: isRollback))
   }
 
   private func lostValues(_ id: TaskID) -> [Line] {
@@ -92,6 +97,10 @@ package struct DoubtText {
         ? "run it without that value" : "run it with the \(absent.isEmpty ? "current" : "default") value"
       if MixedRollback(of: id, in: state) != nil { rerun = "run it anyway" }
       accept = "you have undone it yourself"
+    } else if open.doubt == .actionUnfinished {
+      (rerun, accept) = ("run that code", "there is nothing to undo, or you have undone it yourself")
+    } else if open.doubt == .unlessHolds {
+      rerun = "start it again, although `unless` holds"
     } else if case .inDoubt? = state.tasks[id]?.undo {
       (rerun, accept) = ("undo it again", "accept it as undone")
     } else if state.isRollingBack(id) {
@@ -101,6 +110,7 @@ package struct DoubtText {
     return switch choice {
     case .rerun: rerun
     case .accept: accept
+    case .skipRollback where open.doubt == .actionUnfinished: "leave this step as it is, and undo the rest"
     case .skipRollback: "leave its change in place"
     default: "check again once it is reachable (recommended)"
     }
@@ -119,22 +129,19 @@ package struct DoubtText {
     ]
   }
 
-  private func asked(_ task: TaskState, _ step: Step) -> String? {
-    guard let answer = task.lastAnswers.last(where: { $0.stage == .check && $0.answer != .holds }),
-      answer.index < step.checks.count
-    else {
-      return step.checks.isEmpty ? "the step has no check to verify it" : unknownOutput(task, step)
-    }
-    let text = step.checks[answer.index].text.filter { $0 != "`" }
-    return text + (answer.answer == .cannotTell ? " (inconclusive)" : " (fails)")
-  }
-
-  /// Explains a doubt that remains although the checks hold: an output printed by the action is unknown.
-  private func unknownOutput(_ task: TaskState, _ step: Step) -> String? {
-    let unknown = step.outputs.first {
-      !task.outputsSet.contains($0.name)
-    }
-    guard let unknown, task.lastAnswers.contains(where: { $0.stage == .check }) else { return nil }
-    return "passes, but the output \(unknown.name) may be incomplete"
+  /// What the checks have answered, which proves nothing: half of a backup passes `test -s`.
+  private func evidence(_ task: TaskState, _ step: Step, isRollback: Bool) -> [String] {
+    let checks = isRollback ? step.rollbackChecks : step.checks
+    if checks.isEmpty { return isRollback ? [] : ["the step has no check"] }
+    return (isRollback ? task.undoAnswers : task.lastAnswers)
+      .filter { $0.stage == .check && $0.index < checks.count }.sorted { $0.index < $1.index }.map { answer in
+        let verdict =
+          switch answer.answer {
+          case .holds: "passes, but can't show that it finished"
+          case .doesNotHold: "fails"
+          case .cannotTell: "inconclusive"
+          }
+        return checks[answer.index].text.filter { $0 != "`" } + " (\(verdict))"
+      }
   }
 }

@@ -118,7 +118,7 @@ package struct FailureText {
       } else if let remedy = failure.remedy {
         lines += CheckText.lines(remedy: remedy)
       }
-    case .action: lines += action(failure)
+    case .action, .unfinished: lines += action(failure)
     case .output(let name, _):
       let origin = step.outputs.first { $0.name == name }?.origin ?? step.origin
       lines.append(Detail.source.line(origin.place))

@@ -23,6 +23,7 @@ package enum FailureWords {
     case .unreachable(let reason): return "it can't be reached: \(reason)"
     case .cancelled: return "it was cancelled"
     case .unanswered: return "nobody answered in time"
+    case .unfinished: return "the action did not succeed, and may itself have made `unless` true"
     }
   }
 
@@ -54,6 +55,8 @@ package enum FailureWords {
       return "\(place) lost part of the text that an output is read from"
     case .unreachable: return "\(place) can't be reached, and the action may still be running there"
     case .valueLost: return "its rollback needs a value that is lost or was corrected"
+    case .unlessHolds: return "it was cut off, and may itself have made `unless` true"
+    case .actionUnfinished: return "its action did not succeed, so its rollback may destroy what was there before"
     case .changed, .edited: return "its files have been modified since"
     }
   }
@@ -121,7 +124,7 @@ extension Failure {
     case .require(let index): (.require, index)
     case .unlessCannotTell(let index): (.unless, index)
     case .check(let index): (.check, index)
-    case .action, .output, .notStarted, .download, .group, .unreachable, .cancelled, .unanswered: nil
+    case .action, .output, .notStarted, .download, .group, .unreachable, .cancelled, .unanswered, .unfinished: nil
     }
   }
 }

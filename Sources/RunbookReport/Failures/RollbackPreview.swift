@@ -58,7 +58,8 @@ package struct RollbackPreview: Hashable, Sendable {
           add(.skipped, [task.id], "skipped by \(by)", state)
         }
         if let doubt = task.doubt,
-          task.undo != .none || !step.canBeUndoneAsItIs || doubt.mayBeRunning
+          task.undo != .none || step.rollbackText == nil && !step.isSafeToRepeat
+            || doubt.mayBeRunning
         {
           add(.inDoubt, [task.id], FailureWords.of(doubt, host: task.id.host), state)
         }

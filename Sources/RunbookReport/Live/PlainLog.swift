@@ -313,6 +313,8 @@ package struct PlainLog: Sendable {
       } else {
         state(.rolledBack, "\(place) undone")
       }
+    case .doubtRaised(let id, .actionUnfinished):
+      state(.inDoubt, "\(id.step)\(self.state.place([id])): \(FailureWords.of(.actionUnfinished, host: id.host))")
     case .doubtRaised(let id, let doubt):
       guard toldDoubts.updateValue(doubt, forKey: id) != doubt else { return nil }
       state(
@@ -358,7 +360,8 @@ package struct PlainLog: Sendable {
     case .rewindEnded: state(.rolledBack, "rewound")
     case .resultsKept: return nil
     case .taskReinstated(let id): line.append("  \(id.step)\(self.state.place([id])): made again for the rollback")
-    case .checksRetried(let id, let by):
+    case .checksRetried(let id, nil): line.append("  \(id.step)\(self.state.place([id])): only its checks run again")
+    case .checksRetried(let id, let by?):
       line.append("  \(id.step)\(self.state.place([id])): action taken as done by \(by); only its checks run")
     case .noReturnOverridden(let by, let file):
       line.append("point of no return overridden by \(by)" + (file.map { " (\($0))" } ?? ""))

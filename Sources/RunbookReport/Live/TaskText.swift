@@ -32,9 +32,8 @@ package struct TaskText {
       return state.length(of: task, now: now).map(DurationText.of) ?? ""
     case .failed: return state.length(of: task, now: now).map(DurationText.of) ?? ""
     case .satisfied: return state.isUnchanged(task) ? "unchanged" : "already satisfied"
-    case .inDoubt where task.doubt == .edited: return words.doubt(.edited)
-    case .inDoubt where task.doubt == .valueLost: return words.doubt(.valueLost)
-    case .inDoubt: return "unknown whether it completed"
+    case .inDoubt:
+      return [.edited, .valueLost, .actionUnfinished].first { $0 == task.doubt }.map(words.doubt) ?? "unknown whether it completed"
     case .unwatched: return "started; no process is monitoring it"
     case .abandoned: return "abandoned"
     case .waiting, .rolledBack, .leftOut, .toCome: return ""
@@ -52,13 +51,12 @@ package struct TaskText {
     if state.isCutOff(task) { return words("no connection", "pas de connexion") }
     if let waiting = WaitingCheck(task, in: state) { return self.waiting(waiting) }
     switch task.phase {
-    case .polling(_, .accepted): return words("reading outputs", "demande ses résultats")
     case .polling(let since, let polling): return asking(task, step, since: since, polling)
     case .pausing(let until, _):
       let wait = DurationText.elapsed(until.milliseconds - now.milliseconds + 999)
       return words(
-        "attempt \(task.attemptsInSeries) failed; retrying in \(wait)",
-        "tentative \(task.attemptsInSeries) échouée ; la suivante dans \(wait)")
+        "attempt \(task.tries) failed; retrying in \(wait)",
+        "tentative \(task.tries) échouée ; la suivante dans \(wait)")
     case .toCome, .inFlight, .inDoubt, .ended:
       if let line = liveProgress.lastLines[task.id] { return line }
       let number = task.attemptsInSeries

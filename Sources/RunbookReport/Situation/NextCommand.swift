@@ -17,8 +17,8 @@ package enum NextCommand: Hashable, Sendable {
   case rerun([String])
   case accept([String])
   case skipRollback([String])
-  /// `--accept` for tasks that have failed only their checks.
-  case recheck([String])
+  /// `--rerun` for failed tasks whose action or rollback a plain resume leaves out.
+  case actAgain([String])
   /// `--accept` for tasks whose action has failed.
   case finishedByHand([String])
   case rewind(to: String, without: [String] = [])
@@ -52,11 +52,11 @@ extension Commands {
     case .resumeWithout(let hosts): resume(state, Self.without(hosts))
     case .resumeAnswering(let step): resume(state, Self.answer(to: step, in: state))
     case .resumeCopy(let place): Commands(stateFlags: ["--state", place]).resume(run)
-    case .rerun(let names): resume(state, flags("--rerun", names))
+    case .rerun(let names), .actAgain(let names): resume(state, flags("--rerun", names))
     case .rewind(let step, let hosts):
       resume(state, flags("--rewind-to", [step]) + Self.without(hosts))
     case .rewindKept: resume(state, " --rewind")
-    case .accept(let names), .recheck(let names), .finishedByHand(let names):
+    case .accept(let names), .finishedByHand(let names):
       resume(state, flags("--accept", names))
     case .skipRollback(let names): resume(state, flags("--skip-rollback", names))
     case .rollback: rollback(run)
@@ -103,7 +103,10 @@ extension ReportWords {
       self(
         "continue, once you have done that work by hand",
         "continuer, une fois ce travail fait à la main")
-    case .recheck: self("repeat only the checks", "ne refaire que les vérifications")
+    case .actAgain:
+      self(
+        "run its code again, not only its checks",
+        "relancer son code, et pas seulement ses vérifications")
     case .rewind(let step, []): self("go back to \(step)", "revenir à \(step)")
     case .rewind(let step, _):
       self("go back to \(step) without the lost hosts", "revenir à \(step) sans les hôtes perdus")

@@ -42,7 +42,9 @@ package struct NextCommands: Sendable {
       alternatives =
         RewindAdvice(state).commands(orWithout: Self.hostsToLeave(state)) + [.startAgain(on: nil)]
     case .failed where state.isRollbackHalted:
-      (main, alternatives) = (.resume, pastNoReturn + [.close] + Self.leaving(state))
+      (main, alternatives) = (
+        .resume, Self.actingAgain(state) + pastNoReturn + [.close] + Self.leaving(state)
+      )
     case .failed where state.hasFinalMisselection:
       (main, alternatives) = (.startAgain(on: nil), state.hasSomethingToUndo ? [.rollback] : [])
     case .failed:
@@ -58,7 +60,8 @@ package struct NextCommands: Sendable {
       alternatives =
         (state.hasSomethingToUndo ? [.rollback] : [])
         + Self.overriding(state) + Self.skipping(state)
-        + Self.leaving(state) + Self.accepting(state) + RewindAdvice(state).commands(orWithout: [])
+        + Self.leaving(state) + Self.accepting(state) + Self.actingAgain(state)
+        + RewindAdvice(state).commands(orWithout: [])
     // Not `resume`: the operator must not continue a mistaken rollback unknowingly.
     case .cancelled:
       main = state.rollbacks[Instance("")] == .underway ? .rollback : .resume
@@ -69,7 +72,9 @@ package struct NextCommands: Sendable {
         !state.hostsNotCleanedUp.isEmpty ? .cleanUp : state.hasSomethingToUndo ? .rollback : nil
       alternatives = pastNoReturn
     case .rollbackFailed:
-      (main, alternatives) = (.resume, Self.skipping(state) + Self.leaving(state))
+      (main, alternatives) = (
+        .resume, Self.actingAgain(state) + Self.skipping(state) + Self.leaving(state)
+      )
     }
   }
 
@@ -134,21 +139,20 @@ package struct NextCommands: Sendable {
     return needed.isEmpty ? [] : [.resumeOverriding(needed)]
   }
 
-  /// For failed steps whose checks can tell whether someone has finished them.
+  /// For failed actions that someone may finish by hand. A check or an `unless` must suggest that this is possible.
   private static func accepting(_ state: RunState) -> [NextCommand] {
-    let all = ByHand.tasks(in: state).filter {
-      state.index.step($0.step)?.checks.contains { $0.isVerdict != true } == true
+    let failed = ByHand.tasks(in: state).filter { id in
+      !ByHand.hasActed(id, in: state)
+        && (state.tasks[id]?.outcome == .failed(.unfinished)
+          || state.index.step(id.step)?.checks.contains { $0.isVerdict != true } == true)
     }
-    let acted = all.filter { ByHand.hasActed($0, in: state) }
-    let failed = all.filter { !ByHand.hasActed($0, in: state) }
-    // A check may well hold on a host whose action has failed, so one command never covers both.
-    func names(_ ids: [TaskID], apartFrom others: [TaskID]) -> [String] {
-      let mixed = Set(others.map(\.step))
-      return ids.map { state.commandName(of: mixed.contains($0.step) ? $0 : TaskID($0.step)) }
-        .withoutRepeats
-    }
-    return (acted.isEmpty ? [] : [.recheck(names(acted, apartFrom: failed))])
-      + (failed.isEmpty ? [] : [.finishedByHand(names(failed, apartFrom: acted))])
+    return failed.isEmpty ? [] : [.finishedByHand(state.commandNames(of: failed) { $0.hasFailed })]
+  }
+
+  /// For failed tasks whose action or rollback a plain resume leaves out.
+  private static func actingAgain(_ state: RunState) -> [NextCommand] {
+    let ids = state.leftOutByResume
+    return ids.isEmpty ? [] : [.actAgain(state.commandNames(of: ids) { $0.outcome != nil })]
   }
 
   /// Past rollbacks that have failed.
@@ -207,10 +211,12 @@ struct OpenDoubt {
 }
 
 extension RunState {
-  /// Each task by itself, and last all those whose files someone else has changed.
+  /// Each task by itself; then, by step, the rollbacks that lack a reason to run; and last all the tasks whose files
+  /// someone else has changed.
   var openDoubts: [OpenDoubt] {
     let all = doubts.sorted { $0.task.description < $1.task.description }
-    let single = all.filter { $0.doubt != .changed }.map { id, doubt in
+    let single = all.filter { $0.doubt != .changed && $0.doubt != .actionUnfinished }.map {
+      id, doubt in
       let name = [commandName(of: id)]
       // If the action may still be running, ask the host again instead of starting a second copy.
       let choices: [NextCommand] =
@@ -220,12 +226,32 @@ extension RunState {
         : [doubt.mayBeRunning ? .resume : .rerun(name), .accept(name)]
       return OpenDoubt(doubt: doubt, tasks: [id], choices: choices)
     }
+    let unfinished = ReportPage.grouped(
+      all.filter { $0.doubt == .actionUnfinished }.map(\.task), by: \.step
+    ).map { ids in
+      let names = commandNames(of: ids) { $0.undo != .none }
+      return OpenDoubt(
+        doubt: .actionUnfinished, tasks: ids,
+        choices: [.skipRollback(names), .rerun(names), .accept(names)])
+    }
     let changed = all.filter { $0.doubt == .changed }.map(\.task)
-    if changed.isEmpty { return single }
+    if changed.isEmpty { return single + unfinished }
     let names = Set(changed.map { commandName(of: TaskID($0.step)) }).sorted()
-    return single + [
+    return single + unfinished + [
       OpenDoubt(doubt: .changed, tasks: changed, choices: [.rerun(names), .accept(names)])
     ]
+  }
+
+  /// The names of these tasks in a command. A step's name stands for them unless it would also select other tasks.
+  ///
+  /// - Parameter isSelectable: whether the command's option can apply to a task.
+  fileprivate func commandNames(of ids: [TaskID], isSelectable: (TaskState) -> Bool) -> [String] {
+    let (meant, steps) = (Set(ids), Set(ids.map(\.step)))
+    let mixed = Set(
+      tasks { steps.contains($0.id.step) && !meant.contains($0.id) && isSelectable($0) }.map(
+        \.id.step))
+    return ids.map { mixed.contains($0.step) ? $0 : TaskID($0.step) }.withoutRepeats.map(
+      commandName(of:))
   }
 
   /// The hosts of a closed run that may still have its state directory.

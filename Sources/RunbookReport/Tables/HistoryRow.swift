@@ -231,7 +231,9 @@ package struct HistoryRows {
     case .resultsKept: break
     case .taskReinstated(let id):
       decide(id, time, .event, words("made again for the rollback", "refait pour le retour arrière"))
-    case .checksRetried(let id, let by):
+    case .checksRetried(let id, nil):
+      decide(id, time, .event, words("only its checks run again", "seules ses vérifications sont refaites"))
+    case .checksRetried(let id, let by?):
       decide(id, time, .decision, words("action taken as done; only its checks run", "action tenue pour faite ; seules ses vérifications sont refaites"), by: by)
     case .noReturnOverridden(let by, let file):
       add(
@@ -382,12 +384,12 @@ package struct HistoryRows {
 
   private mutating func raise(_ id: TaskID, _ doubt: Doubt, at time: Timestamp) {
     let flight = flights[id]
-    // A check that can't settle a doubt raises it again.
+    // A doubt is raised again once the checks have answered.
     let isListed =
       flight?.isInDoubt
       ?? (rows.last { ($0.step, $0.host, $0.batch) == (id.step, id.host, id.batch) }?.state
         == .inDoubt)
-    if isListed, doubt != .valueLost { return }
+    if isListed, ![.valueLost, .actionUnfinished].contains(doubt) { return }
     flights[id]?.isInDoubt = true
     rows.append(
       row(

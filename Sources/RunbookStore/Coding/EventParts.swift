@@ -160,6 +160,7 @@ extension Failure: JSONPart {
     case "unreachable": self = try .unreachable(json("reason"))
     case "cancelled": self = .cancelled
     case "unanswered": self = .unanswered
+    case "unfinished": self = .unfinished
     default: throw .unknown(what: "failure", name: name)
     }
   }
@@ -181,6 +182,7 @@ extension Failure: JSONPart {
       case .unreachable(let reason): $0.fields(("failure", "unreachable"), ("reason", reason))
       case .cancelled: $0.fields(("failure", "cancelled"))
       case .unanswered: $0.fields(("failure", "unanswered"))
+      case .unfinished: $0.fields(("failure", "unfinished"))
       }
     }
   }

@@ -196,7 +196,7 @@ actor Round {
   }
 
   private func repeatLastAction() async throws(TrialError) {
-    guard let last, index.step(last.path)?.claimToRepeat != nil else { return }
+    guard let last, index.step(last.path)?.rerunIfInterrupted == true else { return }
     let attempts = progression.attempts.filter { $0.key.instance == last }
     var repetition = Repetition(step: last.path)
     for (task, key) in attempts {

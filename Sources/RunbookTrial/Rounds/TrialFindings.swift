@@ -96,8 +96,8 @@ struct TrialFindings {
 
   /// - Returns: whether the action has broken its claim.
   private mutating func add(_ repetition: Round.Repetition, usual: [HostItem: ItemState?]) -> Bool {
-    let claim = index.step(repetition.step)?.claimToRepeat ?? ""
-    let remedy = "make the action safe to repeat, guard it with `unless`, or remove `\(claim)`"
+    let claim = "if interrupted rerun"
+    let remedy = "make the action safe to repeat, or remove `\(claim)`"
     if let (host, status) = repetition.statuses.filter({ $0.value != 0 }).min(by: {
       $0.key < $1.key
     }) {

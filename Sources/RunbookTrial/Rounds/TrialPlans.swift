@@ -130,13 +130,6 @@ extension Parallel {
 extension Step {
   var reboots: Bool { if case .reboot? = action { true } else { false } }
 
-  /// The words with which it claims that its code may run twice. A `retry` repeats it after a failed check.
-  var claimToRepeat: String? {
-    guard case .run? = action else { return nil }
-    return rerunIfInterrupted
-      ? "if interrupted rerun" : retry != nil && !checks.isEmpty ? "retry" : nil
-  }
-
   /// Read-only steps: one for its outputs, under its own path, and one for each check.
   fileprivate func takenApart(isPatient: Bool) -> [Step] {
     var bare = Step(

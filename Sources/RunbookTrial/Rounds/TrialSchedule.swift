@@ -14,7 +14,7 @@ struct TrialSchedule {
       }
       // The whole run has shown all that a stop after the last action would.
       let isShown = instance == whole.done.last && !whole.isMixed
-      return step.claimToRepeat != nil || step.canBeUndone && !isShown
+      return step.rerunIfInterrupted || step.canBeUndone && !isShown
     }
     rounds =
       Self.spread(steps, over: candidates).map(Progression.Interruption.after)

@@ -98,6 +98,9 @@ struct TaskLedger: Codable, Sendable {
     update(id) {
       $0.undo = .ended(outcome)
       $0.undoneAt = time
+      if case .failed(.check) = outcome {
+        $0.uncheckedRollback = index.step(id.step)?.rollbackText?.first
+      }
     }
     if outcome.isGood { reinstated.remove(id) }
     // This file was restored after `apply` had run for the other restored files: run `apply` again.

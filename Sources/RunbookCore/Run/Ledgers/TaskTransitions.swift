@@ -2,7 +2,7 @@
 extension TaskState {
   mutating func start(_ attempt: Attempt, where condition: Expression?, at time: Timestamp) {
     attempts.append(attempt.key)
-    rollbackSkippedBy = nil
+    (rollbackSkippedBy, uncheckedRollback) = (nil, nil)
     switch attempt.purpose {
     case .forward:
       if case .polling(_, .settling) = phase { changeLog.applying.insert(attempt.key) }
@@ -89,9 +89,18 @@ extension TaskState {
     if round == .outputs { outputsSet.subtract(outputs) }
   }
 
-  /// If they fail again, `retry` starts no further attempt.
-  mutating func retryChecks(rereading outputs: [String], at time: Timestamp) {
-    (attemptsInSeries, wasCancelled, outputFailure) = (0, false, nil)
+  /// Asks the checks of a done action again, or those of a done rollback.
+  ///
+  /// - Parameter action: the attempt whose action counts as done from now on.
+  mutating func retryChecks(of action: AttemptKey?, rereading outputs: [String], at time: Timestamp)
+  {
+    if uncheckedRollback != nil {
+      (undo, lastPoll, undoAnswers) = (.polling(since: time, check: 0), nil, [])
+      return
+    }
+    if case .pausing = phase { rechecks += 1 } else { (attemptsInSeries, rechecks) = (0, 1) }
+    (wasCancelled, outputFailure) = (false, nil)
+    ruling = action.map { Ruling(attempt: $0, kind: .accepted) }
     lastAnswers.removeAll { $0.stage == .check || $0.stage == .output }
     begin(.outputs, rereading: outputs, at: time)
   }
@@ -122,7 +131,7 @@ extension TaskState {
   /// The task's other changes get a rollback of their own, to which no earlier decision applies.
   mutating func continueRollback(after undone: [AttemptKey]) {
     changeLog.undone.formUnion(undone)
-    undo = .none
+    (undo, uncheckedRollback) = (.none, nil)
     isDecided = false
     ignoresLostOutputs = false
   }
@@ -147,7 +156,7 @@ extension TaskState {
         phase = .inDoubt(doubt)
       } else {
         phase =
-          Self.canSettleAction(of: step) ? .polling(since: time, .settling(doubt)) : .inDoubt(doubt)
+          Self.hasEvidenceOfAction(step) ? .polling(since: time, .settling(doubt)) : .inDoubt(doubt)
       }
     case .rollback:
       if case .settling = undo {
@@ -156,19 +165,19 @@ extension TaskState {
         undo = .inDoubt(doubt)
       } else {
         undo =
-          Self.canSettleRollback(of: step) ? .settling(since: time, doubt) : .inDoubt(doubt)
+          Self.hasEvidenceOfRollback(step) ? .settling(since: time, doubt) : .inDoubt(doubt)
       }
     }
   }
 
-  /// - Parameter isOverdue: an owner has given up waiting for the task's last attempt.
+  /// - Parameter action: the attempt that the decision is about, unless it is about the rollback.
   mutating func settle(
-    _ decision: DoubtDecision, by decider: Decider, isOverdue: Bool, of step: Step?,
+    _ decision: DoubtDecision, by decider: Decider, action: AttemptKey?, of step: Step?,
     at time: Timestamp
   ) {
     let by = decider.rawValue
-    let doubt = isOverdue ? Doubt.overdue : .unreachable
     let printed = step?.outputs.filter { $0.source == nil }.map(\.name) ?? []
+    uncheckedRollback = nil
     switch undo {
     case .inDoubt(.valueLost) where decision == .rerun:
       undo = .none
@@ -181,20 +190,33 @@ extension TaskState {
       return
     case .none, .polling, .ended: break
     }
+    let isDespiteUnless =
+      switch phase {
+      case .inDoubt(.unlessHolds), .polling(_, .settling(.unlessHolds)),
+        .ended(.failed(.unfinished)):
+        true
+      default: ruling?.kind == .rerunDespiteUnless
+      }
+    ruling = action.map {
+      Ruling(
+        attempt: $0,
+        kind: decision == .accept ? .accepted : isDespiteUnless ? .rerunDespiteUnless : .rerun)
+    }
     lastPoll = nil
     switch (decision, phase) {
+    // A failed task is reopened by an event of its own.
+    case (.rerun, .ended), (.rerun, .pausing): break
     case (.rerun, _):
       phase = .toCome
       // A rerun by `if interrupted rerun` counts towards `retry`; a person's rerun resets the count.
-      if case .person = decider { attemptsInSeries = 0 }
-    case (.accept, .inDoubt(let doubt)), (.accept, .polling(_, .settling(let doubt))):
-      phase = .polling(since: time, .accepted(by: by, doubt))
+      if case .person = decider { (attemptsInSeries, rechecks) = (0, 0) }
+    // A task that was in doubt because its host did not answer is back in flight after a takeover.
+    case (.accept, .inDoubt), (.accept, .polling(_, .settling)), (.accept, .inFlight):
+      phase = .polling(since: time, .accepted(by: by))
       // Keep the failure of a printed output, since that text won't change. Other outputs are
       // fetched again.
       if case .output(let name, _)? = outputFailure, printed.contains(name) { return }
       outputFailure = nil
-    // The task was in doubt because its host did not answer; the takeover put it back in flight.
-    case (.accept, .inFlight): phase = .polling(since: time, .accepted(by: by, doubt))
     case (.accept, _): break
     }
   }
@@ -222,7 +244,7 @@ extension TaskState {
     if hasSucceeded { attemptsBeforeRerun = attempts.count }
     phase = .toCome
     undo = .none
-    attemptsInSeries = 0
+    (attemptsInSeries, rechecks, uncheckedRollback) = (0, 0, nil)
     (confirmedBy, hasLapsed) = (nil, false)
     answerDeadline = nil
     rollbackSkippedBy = nil
@@ -241,7 +263,7 @@ extension TaskState {
       return
     }
     if case .inDoubt(let doubt) = phase, doubt != .edited, doubt != .cancelled, !hasBegunUndo,
-      Self.canSettleAction(of: step())
+      Self.hasEvidenceOfAction(step())
     {
       phase = .polling(since: now, .settling(doubt))
       lastPoll = nil
@@ -254,12 +276,10 @@ extension TaskState {
       // Compare the files again: someone may have changed or fixed them since.
       if !isDecided { isCompared = false }
       return
-    // No check can settle this: it would read the same wrong value.
-    case .inDoubt(.valueLost): return
-    case .inDoubt(.cancelled): return
+    case .inDoubt(.valueLost), .inDoubt(.actionUnfinished), .inDoubt(.cancelled): return
     case .polling(_, let check): undo = .polling(since: now, check: check)
     case .settling(_, let doubt): undo = .settling(since: now, doubt)
-    case .inDoubt(let doubt) where Self.canSettleRollback(of: step()):
+    case .inDoubt(let doubt) where Self.hasEvidenceOfRollback(step()):
       undo = .settling(since: now, doubt)
     case .inFlight, .inDoubt, .ended: return
     }
@@ -267,17 +287,17 @@ extension TaskState {
   }
 
   /// A check can't show that the engine did its part of an action.
-  private static func canSettleAction(of step: Step?) -> Bool {
-    step?.action?.handover == nil && canSettle(step?.checks)
+  private static func hasEvidenceOfAction(_ step: Step?) -> Bool {
+    step?.action?.handover == nil && hasEvidence(step?.checks)
   }
 
   /// A check after a built-in rollback tests the service. It does not show that the files were restored.
-  private static func canSettleRollback(of step: Step?) -> Bool {
-    step?.rollback != .byAction && canSettle(step?.rollbackChecks)
+  private static func hasEvidenceOfRollback(_ step: Step?) -> Bool {
+    step?.rollback != .byAction && hasEvidence(step?.rollbackChecks)
   }
 
-  /// An expression can't settle a doubt. Nor can a check that needs an output of the action in doubt.
-  private static func canSettle(_ checks: [Check]?) -> Bool {
+  /// An expression says nothing about the host. Nor does a check that needs an output of the action in doubt.
+  private static func hasEvidence(_ checks: [Check]?) -> Bool {
     checks?.contains { $0.isAskedOnHost && !$0.readsOwnOutputs } ?? false
   }
 }

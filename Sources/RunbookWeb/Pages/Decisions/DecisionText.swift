@@ -226,8 +226,8 @@ struct DecisionText {
           "Counts the action as completed, and rolls it back.",
           "Compte l'action comme terminée, et la défait.")
         : words(
-          "Choose this if you have verified that it completed. The run resumes after it.",
-          "Si vous avez vérifié que l'action a abouti. L'exécution reprend après elle.")
+          "Choose this if you have verified that it completed. The run resumes with its checks.",
+          "Si vous avez vérifié que l'action a abouti. L'exécution reprend par ses vérifications.")
     )
   }
 
@@ -247,6 +247,14 @@ struct DecisionText {
         words(
           "Writes them again, and keeps a copy of the modified ones.",
           "Les réécrit, et garde une copie des fichiers modifiés.")
+      )
+    }
+    if task?.doubt == .actionUnfinished {
+      return (
+        words("Run its rollback", "Lancer son retour arrière"),
+        words(
+          "Its action did not succeed, so this may destroy what was there before the run.",
+          "Son action n'a pas abouti : cela peut détruire ce qui existait avant l'exécution.")
       )
     }
     if task?.doubt == .valueLost {

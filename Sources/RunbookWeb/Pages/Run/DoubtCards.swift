@@ -23,7 +23,7 @@ struct DoubtCards {
   func evidence(_ id: TaskID) -> Markup {
     let state = view.state
     guard let task = state.tasks[id] else { return "" }
-    let doubt = doubt(about: task)
+    let doubt = task.openDoubt ?? .overdue
     let mixed = doubt == .valueLost ? MixedRollback(of: id, in: state) : nil
     var items: [(term: String, value: Markup)] = [
       (words("Cause", "Cause"), "\(words(mixed?.text ?? words.doubt(doubt), words.doubt(doubt)))")
@@ -32,6 +32,10 @@ struct DoubtCards {
       let files = state.changedFiles(of: task).prefix(8)
       let lines = files.map { Printable.text(bytes: $0) }.joined(separator: "\n")
       return .definitions(items + [(words("Files", "Fichiers"), "<pre>\(lines)</pre>")])
+    }
+    if doubt == .actionUnfinished {
+      let code = RollbackCode(of: id, in: state).lines.joined(separator: "\n")
+      return .definitions(items + [(words("Code", "Code"), "<pre>\(code)</pre>")])
     }
     guard doubt != .valueLost, let attempt = task.attempts.last.flatMap({ state.attempts[$0] })
     else { return .definitions(items) }
@@ -46,16 +50,9 @@ struct DoubtCards {
     return .definitions(items + [(words("Output", "Sortie"), output)])
   }
 
-  private func doubt(about task: TaskState) -> Doubt {
-    switch (task.undo, task.phase) {
-    case (.settling(_, let doubt), _), (.none, .polling(_, .settling(let doubt))): doubt
-    default: task.doubt ?? .overdue
-    }
-  }
-
   private func checks(of task: TaskState, _ step: Step) -> Markup {
     if step.checks.isEmpty {
-      return "\(words("the step has no check to verify it", "l'étape n'a pas de contrôle"))"
+      return "\(words("the step has no check", "l'étape n'a pas de contrôle"))"
     }
     let rows = RunDocument.checks(of: task, step).filter { $0.stage == .check }.map {
       check -> Markup in
@@ -95,7 +92,7 @@ struct DoubtCards {
     guard let task = view.state.tasks[id], task.undo != .none else {
       return words("unknown whether it completed", "on ignore si l'action a abouti")
     }
-    return task.doubt == .changed || task.doubt == .valueLost
+    return [.changed, .valueLost, .actionUnfinished].contains(task.doubt)
       ? words("its rollback needs a decision", "son retour arrière demande une décision")
       : words("unknown whether its rollback completed", "on ignore si son retour arrière a abouti")
   }
