@@ -261,6 +261,7 @@ package struct Trial: Sendable {
     var allowed: [Series: Int] = [:]
     var doubted: Set<AttemptKey> = []
     var ended: Set<AttemptKey> = []
+    var succeeded: Set<AttemptKey> = []
     var failedOrUndone: Set<TaskID> = []
     for fact in facts {
       switch fact.event {
@@ -289,6 +290,7 @@ package struct Trial: Sendable {
       case .exchangeEnded(let key, let end, _):
         if case .notStarted = end.verdict { break }
         ended.insert(key)
+        if end.status == 0, series[key]?.purpose == .forward { succeeded.insert(key) }
       case .doubtSettled(let id, .rerun, _):
         guard let key = last[id], let one = series[key] else { break }
         allowed[one, default: 1] += 1
@@ -300,7 +302,8 @@ package struct Trial: Sendable {
           case .rebooted: !fleet.cutShort.contains(key)
           case .rebootedBeforeClaim: started.contains(key) || fleet.powerCuts == 0
           case .directoryReplaced: !fleet.lostDirectories.contains(id.host ?? "local")
-          case .wrapperDied, .claimTorn, .unreachable, .changed, .edited, .outputLost, .valueLost,
+          case .actionUnfinished: succeeded.contains(key)
+          case .unlessHolds, .wrapperDied, .claimTorn, .unreachable, .changed, .edited, .outputLost, .valueLost,
             .overdue, .cancelled:
             true
           }

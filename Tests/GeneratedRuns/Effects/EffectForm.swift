@@ -10,6 +10,7 @@ package enum EffectForm: CaseIterable, Sendable {
   case check, within, holdsFor, lastingCheck, expressionCheck, ownOutputCheck
   case retry, backsOff, timeout, rerunIfInterrupted, asUser, stepRollsBack, stepContinues
   case atEnd, noRollback, noReturn, partialRollback, rollbackCheck, cleansUp, undoneByBlock
+  case anytime
   case stepApply, applyNeedsRoot
   case failsHalfway, failsAtOnce, slow, catchesCancel
   case rolling, batchSizes, parallelBatches, mayFail, mayFailShare, items, loopContinues
@@ -38,9 +39,12 @@ package enum EffectForm: CaseIterable, Sendable {
     ]
     + idle.union([
       .printedOutput, .fetchedOutput, .value, .file, .atEnd, .noRollback, .noReturn,
-      .partialRollback, .rollbackCheck,
+      .partialRollback, .rollbackCheck, .anytime,
     ])
     .map { (form: Self) -> Set<Self> in [form, .undoneByBlock] }
+    + idle.union([.file, .noRollback, .noReturn]).map { (form: Self) -> Set<Self> in
+      [form, .anytime]
+    }
 
   /// The forms without which it means nothing.
   private var needs: Set<Self> {

@@ -39,7 +39,7 @@ struct EffectOracle {
   }
 
   var afterSuccess: [String] {
-    wrongUndos
+    wrongUndos + world.surprises
       + runbook.steps.flatMap { step in
         let all = sites(of: step)
         if runbook.omitted.contains(step.id) {
@@ -51,12 +51,12 @@ struct EffectOracle {
         // After a rollback that has stopped at a point of no return, the first alternative gets another turn.
         return remains(at: step.has(.atEnd) ? all : runbook.has(.noReturn) ? [] : replaced)
           + missing(step, at: wanted)
-          + unchecked(step, at: wanted) + notLoaded(step)
+          + unchecked(step, at: wanted) + unfinished(at: wanted) + notLoaded(step)
       }
   }
 
   var afterRollback: [String] {
-    wrongUndos + needlessNames
+    wrongUndos + world.surprises + needlessNames
       + runbook.steps.flatMap { remains(at: sites(of: $0)) + notLoaded($0) }
   }
 
@@ -124,10 +124,7 @@ struct EffectOracle {
     let leavesTrace =
       step.isIdle == step.has(.atEnd) && !(step.isIdle && step.has(.partialRollback))
     guard leavesTrace, !(isConditional && past.mayHaveSkipped) else { return [] }
-    // The check of such a rollback holds in any case, and so settles a doubt although nothing was tidied.
-    let traces =
-      step.isIdle
-      ? world.tidied.union(all.filter { past.doubted.contains(where: $0.isOf) }) : world.changed
+    let traces = step.isIdle ? world.tidied : world.changed
     let sites = all.filter { !step.has(.onOneHost) || $0.host == "db2" }
     guard step.isChosen else {
       return sites.filter { !traces.contains($0) }.map { "\($0) lacks its change" }
@@ -150,6 +147,11 @@ struct EffectOracle {
       world.changed.contains($0) && world.unchecked.contains($0) && !isDropped($0)
     }
     .map { "\($0) is unchecked since its last action" }
+  }
+
+  private func unfinished(at sites: [Site]) -> [String] {
+    sites.filter { world.unfinished.contains($0) && !isNamed($0) && !isDropped($0) }
+      .map { "\($0) counts as done, although its action has not succeeded" }
   }
 
   private func notLoaded(_ step: EffectRunbook.Step) -> [String] {

@@ -97,19 +97,24 @@ private struct Drawing {
       }
       blocks.append(block)
     }
-    return withRollbackBlocks(blocks)
+    var choices = choices
+    return offering(
+      .anytime, oneIn: 4, to: offering(.undoneByBlock, oneIn: 2, to: blocks, &choices), &choices)
   }
 
-  /// Few steps can have one, so it is offered to each of them.
-  private func withRollbackBlocks(_ blocks: [[EffectRunbook.Step]]) -> [[EffectRunbook.Step]] {
-    var choices = choices
-    return blocks.map { block in
+  /// Few steps can have such a form, so it is offered to each of them.
+  private func offering(
+    _ form: EffectForm, oneIn: Int, to blocks: [[EffectRunbook.Step]], _ choices: inout Choices
+  )
+    -> [[EffectRunbook.Step]]
+  {
+    blocks.map { block in
       block.map { step in
         var step = step
-        if choices.chance(1, in: 2), !excluded.contains(.undoneByBlock),
-          step.forms.allSatisfy(EffectForm.undoneByBlock.isLegal)
+        if choices.chance(1, in: oneIn), !excluded.contains(form),
+          step.forms.allSatisfy(form.isLegal)
         {
-          step.forms.insert(.undoneByBlock)
+          step.forms.insert(form)
         }
         return step
       }
@@ -127,7 +132,7 @@ private struct Drawing {
     var drawn = add(quiet, to: around, oneIn: 40)
     drawn = add(frequent, to: drawn, oneIn: 6)
     drawn = add(
-      EffectForm.ofSteps.subtracting(quiet).subtracting([.undoneByBlock]), to: drawn,
+      EffectForm.ofSteps.subtracting(quiet).subtracting([.undoneByBlock, .anytime]), to: drawn,
       oneIn: choices.pick(5, 8, 12))
     let forms = EffectForm.completed(drawn)
     let fails = forms.contains(.failsHalfway) || forms.contains(.failsAtOnce)

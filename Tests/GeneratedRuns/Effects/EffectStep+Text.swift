@@ -112,7 +112,7 @@ extension EffectRunbook.Step {
       .atEnd, .partialRollback, .rollbackCheck, .cleansUp,
     ])
     guard isSpelledOut || !isIdle && !has(.file) && refusals == [nil, nil] else { return refusals }
-    let head = has(.atEnd) ? "rollback at end" : "rollback"
+    let head = (has(.atEnd) ? "rollback at end" : "rollback") + (has(.anytime) ? " anytime" : "")
     let code: String? =
       if has(.partialRollback) {
         "`keep \(id) \(object) $reprise_partly`"

@@ -171,10 +171,6 @@ package struct EffectTrial {
     switch task.undo {
     // A secret output that can't be read again keeps its rollback from starting.
     case .ended(.failed(.notStarted)): return step.has(.secretOutput)
-    // Checks have settled an attempt that made nothing, so its output names what another user had made.
-    case .ended(.failed(.check)):
-      return step.makesItsOwnName && task.outcome == .doneByCheck
-        && ChangeRecord.all(of: task.id, in: state).contains { $0.user != step.user }
     default: return false
     }
   }
@@ -195,6 +191,10 @@ package struct EffectTrial {
       default: plain.options.rerun.append(name)
       }
     }
+    plain.options.rerun += state.leftOutByResume.filter {
+      state.tasks[$0]?.outcome == .failed(.unfinished) || choices.chance(1, in: 4)
+    }
+    .map { TaskName($0.description) }
     guard let edited, let compiled = try? edited.compile(venue.setting) else { return plain }
     var command = plain
     func review() -> AdoptionReview {

@@ -49,6 +49,10 @@ package struct Aftermath: Sendable {
   package var tidied: Set<Site> = []
   /// Where a rollback has tried to remove what no action had made.
   package var wrongUndos: Set<Site> = []
+  /// Where the last action did not succeed, and nobody has vouched for it.
+  var unfinished: Set<Site> = []
+  /// What was repeated or undone without a reason.
+  var surprises: [String] = []
 
   package init() {}
 }

@@ -30,6 +30,9 @@ final class ModelledHosts: Sendable {
     var leader = "db1"
     var log: [String] = []
     var deeds: [GuardOracle.Deed] = []
+    var witness = ActionWitness()
+    /// The steps that the operator has accepted.
+    var accepted: Set<Int> = []
     fileprivate var counts: [String: Int] = [:]
 
     var aftermath: Aftermath {
@@ -40,6 +43,9 @@ final class ModelledHosts: Sendable {
       }
       (all.unchecked, all.replaced, all.tidied, all.wrongUndos) = (
         unchecked, replaced, tidied, wrongUndos
+      )
+      (all.unfinished, all.surprises) = (
+        witness.unfinished(in: runbook, accepted: accepted), witness.findings
       )
       return all
     }
@@ -103,6 +109,7 @@ final class ModelledHosts: Sendable {
     case "has" where step.has(.value): return holds(world.values[site] == object.name)
     case "get": return .init(output: world.values[site] ?? "start")
     case "put":
+      world.witness.undo(nil, as: call.user, of: step, at: site)
       world.values[site] = object.name
       return holds(true)
     case "tidy":
@@ -121,13 +128,17 @@ final class ModelledHosts: Sendable {
     case "instead":
       world.replaced.insert(site)
       return holds(true)
-    case "keep": return .init(status: Int(words[3]) ?? 2)
+    case "keep":
+      world.witness.undo(
+        step.has(.value) || object.name == "none" ? nil : object, as: call.user, of: step, at: site)
+      return .init(status: Int(words[3]) ?? 2)
     default:
       // Given the default of an output, a rollback has to find by itself what a failed action has left.
       let isBlind = object.name == "none"
       if !isBlind, world.attempted[site]?.contains(object.name) != true {
         world.wrongUndos.insert(site)
       }
+      world.witness.undo(isBlind ? nil : object, as: call.user, of: step, at: site)
       world.objects[site]?.removeAll { $0 == object || isBlind && $0.user == object.user }
       return holds(true)
     }
@@ -146,10 +157,14 @@ final class ModelledHosts: Sendable {
     )
     let fails = number == step.failure.action
     world.attempted[site, default: []].insert(object.name)
-    if fails, step.has(.failsAtOnce) { return .init(status: 1) }
+    world.witness.start(number, object, of: step, at: site)
+    @Sendable func end() {
+      self.world.withLock { $0.witness.end(number, status: fails ? 1 : 0, at: site) }
+    }
+    if fails, step.has(.failsAtOnce) { return .init(status: 1, effect: end) }
     world.unchecked.insert(site)
     var result = SimulatedFleet.Result(
-      status: fails ? 1 : 0, output: object.name, looks: step.has(.slow) ? 3 : 0)
+      status: fails ? 1 : 0, output: object.name, looks: step.has(.slow) ? 3 : 0, effect: end)
     @Sendable func change(_ world: inout World) {
       if step.has(.value) {
         world.values[site] = object.name
@@ -162,7 +177,10 @@ final class ModelledHosts: Sendable {
       return result
     }
     result.catchesCancel = true
-    result.effect = { [self] in self.world.withLock { change(&$0) } }
+    result.effect = { [self] in
+      self.world.withLock { change(&$0) }
+      end()
+    }
     return result
   }
 

@@ -46,7 +46,7 @@ final class ModelledVenue: EffectVenue {
   func perform(_ command: EffectCommand) async throws -> Bool {
     guard let opening = command.opening(in: await simulation.state, at: simulation.clock.now())
     else { return false }
-    if let runbook = command.runbook { hosts.world.withLock { $0.runbook = runbook } }
+    hosts.world.withLock { Self.note(command, in: &$0) }
     var driven = simulation
     if command.agrees { driven.answerEverything() }
     let (journal, fleet) = (simulation.journal, simulation.fleet)
@@ -63,6 +63,21 @@ final class ModelledVenue: EffectVenue {
           + journal.contents.facts.suffix(6).map { "\($0.event)" }.joined(separator: "\n"))
     }
     return true
+  }
+
+  private static func note(_ command: EffectCommand, in world: inout ModelledHosts.World) {
+    let (before, after) = (world.runbook, command.runbook ?? world.runbook)
+    world.runbook = after
+    for step in after.steps {
+      func isNamed(in names: [TaskName]) -> Bool {
+        names.contains { $0.step.hasSuffix("/" + step.name) }
+      }
+      let isEdited = before.tag != after.tag || before.step(step.id)?.user != step.user
+      if isNamed(in: command.options.accepted) { world.accepted.insert(step.id) }
+      if isEdited || isNamed(in: command.options.rerun + command.options.accepted) {
+        world.witness.noteDecision(about: step.id)
+      }
+    }
   }
 
   func lose(_ host: String) {
