@@ -1,10 +1,23 @@
 # shellcheck shell=sh disable=SC2154 # inputs arrive as environment variables
 # The container and the volumes of a member. A predicate returns 0 for yes, 1 for no, 2 for cannot tell.
 
+await_docker() { await_after_boot docker version; }
+need_docker() {
+  await_docker
+  said=$(docker info 2>&1 >/dev/null) || { printf '%s\n' "$said"; return 2; }
+}
 # Whether there is a container of that name.
 container_exists() {
-  said=$(docker info 2>&1 >/dev/null) || { printf '%s\n' "$said"; return 2; }
+  need_docker || return
   docker container inspect "$1" >/dev/null 2>&1 || return 1
+}
+image_exists() {
+  need_docker || return
+  docker image inspect "$1" >/dev/null 2>&1 || return 1
+}
+# Prints a predicate's answer for an output. Fails if it cannot tell.
+answer_of() {
+  if "$@" >&2; then echo true; elif [ "$?" = 1 ]; then echo false; else return 2; fi
 }
 # Whether the container runs.
 running() {
@@ -16,6 +29,7 @@ running() {
 # data, and replace_running does not allow stopping it.
 in_use() {
   if [ "$replace_running" = true ]; then return 1; fi
+  await_docker
   others=$(docker ps --filter volume="$base/data" --format '{{.Names}}') || return 2
   case $others in '' | patroni) ;; *) echo "utilisent $base/data : $others"; return 0 ;; esac
   postgres_runs
@@ -57,22 +71,55 @@ remove_patroni() {
   container_exists patroni || { test "$?" = 1; return; }
   docker rm -f patroni
 }
-# Creates and starts the container as the site does, from a local image. A host that has booted may have
-# made one meanwhile.
-start_patroni() {
-  remove_patroni
-  docker run -d --pull never --name patroni --hostname "$(hostname)" --network host \
+start_container() {
+  await_docker
+  docker start patroni
+}
+# new_container IMAGE COMMAND [OPTION…]: `docker run` or `docker create`, as the site does it, from a local image.
+new_container() {
+  origin=$1
+  shift
+  docker "$@" --pull never --name patroni --hostname "$(hostname)" --network host \
     --restart unless-stopped -u postgres \
     -v "$base/data:/var/lib/postgresql/data" -v "$base/raft:$base/raft" \
-    -v "$base/archive:$base/archive" -v "$config:/etc/patroni/patroni.yml:ro" "$1"
+    -v "$base/archive:$base/archive" -v "$config:/etc/patroni/patroni.yml:ro" "$origin"
 }
-# Keeps the container under another name. The site's unit, which always restarts, would make a new one as
-# soon as the name is free: where it keeps trying, it is told to stop that.
+# Replaces whichever container has the name by one of that image.
+start_patroni() {
+  remove_patroni
+  new_container "$1" run -d
+}
+# While the name is free, the site's unit makes a container at each boot, and that would run on volumes that are
+# being moved. So a placeholder has the name: a container that is never started.
+create_placeholder() {
+  if image_exists "$image"; then new_container "$image" create --label "reprise.placeholder=$reprise_run"; fi
+}
+is_placeholder() {
+  test "$(docker inspect -f '{{index .Config.Labels "reprise.placeholder"}}' patroni 2>/dev/null)" = "$reprise_run"
+}
+# Keeps the container under another name. Can be repeated, also after a boot has made a new container. The site's
+# unit always restarts: where it keeps trying, it is told to stop that.
 set_container_aside() {
+  need_docker
   if [ "$(systemctl is-active patroni-docker 2>/dev/null)" = activating ]; then
     systemctl stop patroni-docker
   fi
-  docker rename patroni "patroni-$reprise_run"
+  if running; then stop_patroni; fi
+  if container_exists "patroni-$reprise_run" || is_placeholder; then
+    remove_patroni
+  elif container_exists patroni; then
+    docker rename patroni "patroni-$reprise_run"
+  fi
+  create_placeholder
+}
+bring_container_back() {
+  need_docker
+  if container_exists "patroni-$reprise_run"; then
+    remove_patroni
+    docker rename "patroni-$reprise_run" patroni
+  elif is_placeholder; then
+    remove_patroni
+  fi
 }
 # $stash_dir, or its nearest parent that exists.
 stash_ancestor() {

@@ -14,6 +14,7 @@ in_image() { run_in_image "$image" "$@"; }
 in_image_with_volumes() { run_in_image --volumes-from patroni:ro "$image" "$@"; }
 run_in_image() {
   test -f "$config" || return 2
+  await_docker
   docker run -i --rm --pull never --network host --entrypoint env \
     --mount "type=bind,source=$config,target=/etc/patroni/patroni.yml,readonly" "$@"
 }
@@ -55,6 +56,9 @@ in_cluster() {
     *' Leader '* | *' Replica '* | *'(down)') return 1 ;;
     *) return 2 ;;
   esac
+}
+is_missing() {
+  if in_cluster; then return 1; elif [ "$?" != 1 ]; then return 2; fi
 }
 # Patroni keeps a copy of the dynamic configuration in the data directory.
 paused_on_disk() { grep -qs '"pause": *true' "$base/data/patroni.dynamic.json"; }
