@@ -176,8 +176,8 @@ cut_power_in() {
   while wait_until 600 engine_is_gone && answer; do :; done
 }
 
-# answer: where the run has stopped in doubt, notes its question and lets it go on as the question
-# itself proposes first; where it could not reach a host, lets it try again; 1 when the run has ended.
+# answer: where the run could not reach a host, lets it try again; 1 when the run has ended. A question is a
+# problem, but gets the answer that it proposes first, so that the rest of the scenario is judged too.
 answer() {
   local decision
   wait "$engine" 2>/dev/null
@@ -189,7 +189,7 @@ answer() {
     return
   fi
   ((status == 75)) || return
-  note "in doubt: $(sed -n '/^! /,$p' "$log" | tail -n 12 | tr '\n' ' ' | tr -s ' ')"
+  problem "in doubt: $(sed -n '/^! /,$p' "$log" | tail -n 12 | tr '\n' ' ' | tr -s ' ')"
   decision=$(sed -nE 's/.*(--rerun [a-z][^ ]*).*/\1/p' "$log" | tail -n 1)
   [[ -n $decision ]] || return
   note "answered: $decision"
@@ -205,15 +205,15 @@ problem() {
   problems=1
 }
 
-# reruns: how often steps were begun again that may be: a person answered --rerun, or the runbook says
-# `if interrupted rerun`, which is known by the block and the name of its step.
+# reruns: how often steps were begun again that may be: those with `if interrupted rerun` or a file action,
+# which are known by their block and their name.
 reruns() {
   {
-    sed -nE 's/^answered: --rerun ([^@ ]+).*/\1/p' "$moments"
     awk '
       /^ *(part|phase) / { sub(/\(.*/, "", $2); block = $2 }
       /^ *step / { step = $2 }
-      /^ *if interrupted rerun/ { print block "/" step }' "$RUNBOOKS"/*.runbook "$RUNBOOKS"/parts/*.runbook
+      /^ *(if interrupted rerun|stash "|write ")/ { print block "/" step }' \
+      "$RUNBOOKS"/*.runbook "$RUNBOOKS"/parts/*.runbook
     echo --
     events | sed -nE \
       's/.* attemptStarted +"task":\{"step":"([^"]*)"(,"host":"([^"]*)")?\}.*"purpose":"([^"]*)".*/\1 \3 \4/p'
@@ -222,7 +222,7 @@ reruns() {
     !begun { may[$1] = 1; next }
     times[$0]++ {
       n = split($1, names, "/")
-      if (($1 in may) || (n > 1 && (names[n - 1] "/" names[n]) in may)) again++
+      if (n > 1 && (names[n - 1] "/" names[n]) in may) again++
     }
     END { print again + 0 }'
 }
