@@ -10,6 +10,16 @@ rollout() {
   roll "$@"
 }
 
+# await_rejoin SURVEY: lets a member whose host has just booted find its place, before a step that was cut off goes on.
+await_rejoin() { await_after_boot rollout "$1" settled; }
+
+# is_due SURVEY COMMAND: whether the command refuses, which says that its goal is not reached. Exits if it can't tell.
+is_due() {
+  if said=$(rollout "$1" "$2" 2>&1); then return 1; elif [ "$?" = 1 ]; then return 0; fi
+  printf '%s\n' "$said" >&2
+  exit 2
+}
+
 # has_pools SURVEY: prints whether a PgBouncer is to be paused.
 has_pools() { case $1 in *'"pools": {'*) echo true ;; *) echo false ;; esac; }
 
