@@ -77,11 +77,11 @@ extension Safeguard {
   /// Those that the command of this name takes.
   package static func overridable(by command: String) -> [Safeguard] {
     switch command {
-    case "run": [.skippedGuard, .shortList] + calendar
-    case "accept", "rerun", "skip-rollback", "rewind": [.laterRuns] + calendar
-    case "exec": calendar
+    case "run": [.skippedGuard, .shortList] + collisions + calendar
+    case "accept", "rerun", "skip-rollback", "rewind": [.laterRuns] + collisions + calendar
+    case "exec": [.overlap] + calendar
     case "resume": allCases
-    case "rollback": [.reinstalledHost, .replacedHost, .rollbackLock, .lostCopy, .laterRuns]
+    case "rollback": [.reinstalledHost, .replacedHost, .rollbackLock, .lostCopy, .laterRuns] + collisions
     default: []
     }
   }
