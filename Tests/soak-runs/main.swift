@@ -2,7 +2,7 @@ import Foundation
 import GeneratedRuns
 import RunbookTestSupport
 
-// Generated runbooks under generated trouble: `soak-runs [interruptions|changes|effects|guards|rewinds] [RUNS] [FIRST-SEED]`.
+// Generated runbooks under generated trouble: `soak-runs [interruptions|changes|effects|guards|rewinds|collisions] [RUNS] [FIRST-SEED]`.
 // A failure is printed with its runbook and the command that shows it again.
 
 // The order of Swift's sets is drawn anew for each process unless this is set before it starts.
@@ -16,7 +16,7 @@ if getenv("SWIFT_DETERMINISTIC_HASHING") == nil {
 func say(_ text: String) { FileHandle.standardOutput.write(Data((text + "\n").utf8)) }
 
 enum Generator: String, CaseIterable {
-  case interruptions, changes, effects, guards, rewinds
+  case interruptions, changes, effects, guards, rewinds, collisions
 
   /// What went wrong in the run of this seed; nil if nothing did.
   ///
@@ -42,6 +42,9 @@ enum Generator: String, CaseIterable {
       return report.findings.first.map { "\($0)\n\(report)" }
     case .guards:
       let report = try await GuardTrial.run(seed: seed)
+      return report.findings.first.map { "\($0)\n\(report)" }
+    case .collisions:
+      let report = try await CollisionTrial.run(seed: seed)
       return report.findings.first.map { "\($0)\n\(report)" }
     case .rewinds:
       let report = try await RewindTrial.run(seed: seed)
@@ -75,7 +78,7 @@ let chosen = CommandLine.arguments.dropFirst().first.flatMap(Generator.init)
 let words = CommandLine.arguments.dropFirst(chosen == nil ? 1 : 2)
 let numbers = words.compactMap { UInt64($0) }
 guard numbers.count == words.count, numbers.count <= 2 else {
-  say("usage: soak-runs [interruptions|changes|effects|guards|rewinds] [RUNS] [FIRST-SEED]")
+  say("usage: soak-runs [interruptions|changes|effects|guards|rewinds|collisions] [RUNS] [FIRST-SEED]")
   exit(64)
 }
 var failures = 0
