@@ -164,7 +164,7 @@ class Growth(ConfiguredTest):
 
 
 class Upgrade(ServedTest):
-    """The state of the last release becomes version 3."""
+    """A state of version 2 becomes the newest."""
 
     def setUp(self):
         super().setUp()

@@ -132,7 +132,7 @@ struct PlaceTests {
       """)
     #expect(ran.status == 0, "\(ran.text)")
     #expect(
-      ran.text.contains(/reprise [0-9.]+ \(([0-9a-f]+ )?of [0-9]{4}-[0-9]{2}-[0-9]{2}\)/),
+      ran.text.contains(/reprise [0-9.]+(-dev)? \(([0-9a-f]+ )?of [0-9]{4}-[0-9]{2}-[0-9]{2}\)/),
       "\(ran.text)")
     #expect(ran.text.contains("no runbook named `helo` in this program"), "\(ran.text)")
     #expect(ran.text.contains("reprise:/hello.runbook: no errors"), "\(ran.text)")

@@ -44,7 +44,7 @@ struct DriftTests {
         for host in site.hosts { #expect(site.mark("after.\(host)") == "x\n") }
         let history = try await site.reprise("history", "work", state: state).text
         #expect(history.contains(#/there\W+h2 .*drifted: its check failed/#), "\(history)")
-        #expect(history.contains("drift ignored") == !isMended, "\(history)")
+        #expect(history.contains("lasting-check overridden") == !isMended, "\(history)")
       }
     }
   }

@@ -150,7 +150,14 @@ struct StoredRunTests {
   func areRolledBackByThePlanTheyBeganWith(_ journal: String) async throws {
     let place = try await place(journal)
     defer { tidy() }
+    // The run's `write` left the new file and, beside it, a note that there had been none.
+    let run = try #require(try await Self.runs(in: place).first).id
+    let (file, note) = (Self.named + "txt", Self.named + "txt.reprise-\(run)-file.absent")
+    defer { try? FileManager.default.removeItem(atPath: note) }
+    try "told\n".write(toFile: file, atomically: true, encoding: .utf8)
+    try "".write(toFile: note, atomically: true, encoding: .utf8)
     let undone = try await reprise("rollback", "stored", in: place)
+    #expect(!FileManager.default.fileExists(atPath: file))
     #expect(undone.status == 0, "\(undone.text) \(undone.errorText)")
     #expect(!FileManager.default.fileExists(atPath: start(journal, in: place) + "/prepared"))
   }
