@@ -4,7 +4,7 @@ import ArgumentParser
 struct DecisionOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "A task to run again: in doubt or, once confirmed, finished; may be repeated.",
+      "A task to run again: in doubt, failed after its action or, once confirmed, finished; may be repeated.",
       valueName: "step[@host]")
   )
   var rerun: [String] = []
@@ -16,7 +16,7 @@ struct DecisionOptions: ParsableArguments {
   var accept: [String] = []
   @Option(
     help: ArgumentHelp(
-      "A failed rollback to skip, leaving its change in place; may be repeated.",
+      "A failed or waiting rollback to skip, leaving its change in place; may be repeated.",
       valueName: "step[@host]"))
   var skipRollback: [String] = []
   @Option(help: ArgumentHelp("A waiting step to approve; may be repeated.", valueName: "step"))

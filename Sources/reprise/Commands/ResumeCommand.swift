@@ -24,7 +24,7 @@ struct ResumeCommand: Command {
 
       A run keeps its original runbook, inventory and inputs, and its --identity, --known-hosts \
       and --transport unless you override them. Completed tasks are left alone, running actions \
-      are reattached, and failed tasks are retried. If it could undo the work of \
+      are reattached, and failed tasks are retried; an action that has succeeded is not repeated. If it could undo the work of \
       later runs, it names them and asks. Without a terminal it exits with 75.
 
       `--adopt` shows how the edited runbook differs and asks for confirmation (`--yes` confirms \
