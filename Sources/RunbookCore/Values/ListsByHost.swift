@@ -8,7 +8,7 @@ extension RunState {
   /// - Parameter isAhead: the run has not started, so only a gap that is certain counts.
   func gap(inListOf output: OutputReference, at place: Instance?, isAhead: Bool = false) -> String?
   {
-    guard hasLostHosts || binding.lost != nil, plan.missesSilentHosts == true, !allowsShortLists,
+    guard hasLostHosts || binding.lost != nil, !allowsShortLists,
       output.isByHost,
       output.defaultValue != .string(""), output.defaultValue != .list([]), let place,
       mayLeadToChange(place)

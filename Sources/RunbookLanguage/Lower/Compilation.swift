@@ -40,7 +40,6 @@ final class Compilation {
     var plan = builder.pruned(to: usage, siteName: site?.file.name)
     plan.title = title
     plan.onFailure = main.tree.body.onFailure ?? .stop
-    plan.missesSilentHosts = true
     plan.body = body
     secretOutputs.check(plan)
     SummaryRules.check(plan, in: scope)

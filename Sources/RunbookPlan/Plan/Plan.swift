@@ -22,9 +22,6 @@ package struct Plan: Codable, Hashable, Sendable {
   /// What `shell NAME from directory` brings. Nil if there is none.
   package var directories: [CodeDirectory]?
   package var onFailure: FailurePolicy = .stop
-  /// A host that has given no value is missed: in `$NAME_by_host`, and by a `where`. Nil in older plans, whose
-  /// outputs have no defaults to say that they can do without it.
-  package var missesSilentHosts: Bool?
   package var body: [Statement] = []
   /// The compiler's assumptions about inventory and inputs, verified when the plan is bound.
   package var questions: [InventoryQuestion] = []
