@@ -184,7 +184,11 @@ struct Operator {
       }
       try await perform(command)
       // An item that is tried again starts scripts, but a lost value stops it in the same place.
-      let isFutile = try await venue.state().lacksOnlyLostValues
+      state = try await venue.state()
+      let readers: [TaskState] = state.tasks {
+        if case .failed(.output)? = $0.outcome { true } else { false }
+      }
+      let isFutile = state.lacksOnlyLostValues || auditor.lacksValue && !readers.isEmpty
       idleCommands = progress == before || isFutile ? idleCommands + 1 : 0
       if !command.overrides.isEmpty { idleCommands = 0 }
       if idleCommands > 3 { break }
