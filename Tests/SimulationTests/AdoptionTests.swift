@@ -170,8 +170,8 @@ struct AdoptionTests {
       """
       phase work {
         on failure rollback
-        step a on db { run `\(script)` rollback `undo-a` }
-        step b on db { run `work/b` rollback `undo-b` }
+        step a on db { run `\(script)` rollback anytime `undo-a` }
+        step b on db { run `work/b` rollback anytime `undo-b` }
       }
       """
     }
@@ -188,9 +188,9 @@ struct AdoptionTests {
     func runbook(_ undo: String, and other: String = "undo-a") -> String {
       """
       on failure rollback
-      step a on db { run `a` rollback `\(other)` }
-      step b on db { run `b` rollback `\(undo)` }
-      step c on db { run `c` rollback `undo-c` }
+      step a on db { run `a` rollback anytime `\(other)` }
+      step b on db { run `b` rollback anytime `\(undo)` }
+      step c on db { run `c` rollback anytime `undo-c` }
       """
     }
     let fleet = SimulatedFleet { _, script, _ in

@@ -212,7 +212,7 @@ struct BlockEndTests {
         phase inner {
           on failure rollback
           step conf on db { write "/conf" { content "new" } }
-          step bad on db { run `bad` rollback `undo` }
+          step bad on db { run `bad` rollback anytime `undo` }
         }
         apply `load`
       }

@@ -74,9 +74,9 @@ struct CancelTests {
   @Test func aCancelledRollbackUndoesNoFurtherStepUntilItIsResumed() async throws {
     let runbook = """
       on failure rollback
-      step one on db { run `one` rollback `undo-one` }
-      step two on db { run `two` rollback `undo-two` }
-      step three on db { run `three` rollback `undo-three` }
+      step one on db { run `one` rollback anytime `undo-one` }
+      step two on db { run `two` rollback anytime `undo-two` }
+      step three on db { run `three` rollback anytime `undo-three` }
       """
     let fleet = fleet(long: "undo-three", failing: ["three"])
     let simulation = try Simulation(runbook, hosts: 1, fleet: fleet)
@@ -122,8 +122,8 @@ struct CancelTests {
 
   @Test func aRollbackDropsAPendingRetry() async throws {
     let runbook = """
-      step one on db { run `one` rollback `undo-one` }
-      step two on db { run `two` rollback `undo-two` retry 5 every 1m }
+      step one on db { run `one` rollback anytime `undo-one` }
+      step two on db { run `two` rollback anytime `undo-two` retry 5 every 1m }
       """
     let whole = try Simulation(runbook, hosts: 1, fleet: fleet(long: "", failing: ["two"]))
     #expect(try await whole.drive() == .ended(.failed))
@@ -163,7 +163,7 @@ struct CancelTests {
     #expect(fleet.started == ["long@db1": 1, "undo-long@db1": 1])
   }
 
-  @Test func anInterruptedRollbackCountsAsDoneWhenItsCheckHolds() async throws {
+  @Test func anInterruptedRollbackStaysInDoubtAlthoughItsCheckHolds() async throws {
     let (simulation, fleet) = try await interrupted(
       """
       step long on db { run `long` rollback { run `undo` check `look` } if interrupted rerun }
@@ -174,9 +174,9 @@ struct CancelTests {
     #expect(fleet.started["undo@db1"] == 1)
     fleet.powerCut("db1")
     await simulation.journal.crash(at: nil)
-    #expect(try await simulation.rollBack() == .ended(.rolledBack))
+    #expect(try await simulation.rollBack() == .stopped(.inDoubt))
     #expect(fleet.started["undo@db1"] == 1)
     let undo = await simulation.state.tasks[TaskID("long", host: "db1")]?.undo
-    #expect(undo == .ended(.doneByCheck))
+    #expect(undo == .inDoubt(.rebooted))
   }
 }

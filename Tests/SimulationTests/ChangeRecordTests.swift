@@ -141,7 +141,7 @@ struct ChangeRecordTests {
     let run = try world.simulate(
       """
       step gate on db { run `gate` point of no return "it stays" }
-      step add on db { unless `has` run `make` rollback `remove` }
+      step add on db { unless `has` run `make` check `has` rollback `remove` }
       """, hosts: 1)
     _ = try await run.drive()
     #expect(try await run.rollBack() == .ended(.rollbackFailed))
@@ -208,7 +208,8 @@ struct ChangeRecordTests {
   {
     world.answer(source, inTurn: ["c1", "c2"])
     let run = try await failed(
-      "step start on db { run `start` \(output) check `healthy` rollback `remove $id` retry 2 }")
+      "step start on db { run `start` \(output) check `healthy` rollback `remove $id` retry 2 "
+        + "if interrupted rerun }")
     #expect(try await run.rollBack() == .ended(.rolledBack))
     #expect(world.log.dropFirst(2) == ["remove c2@db1", "remove c1@db1"])
   }
@@ -236,7 +237,7 @@ struct ChangeRecordTests {
       """
       step find { output leader from `leader` lasting }
       hosts primary in db from output leader
-      step start on any primary { run `start` output id = "none" from `newest` rollback `remove $id` }
+      step start on any primary { run `start` output id = "none" from `newest` rollback anytime `remove $id` }
       """, hosts: 2)
     _ = try await run.drive()
     world.answer("leader", "db2")
@@ -324,7 +325,7 @@ struct ChangeRecordTests {
   }
 
   @Test func theFailedUndoOfAFailedAttemptIsNamedAndStopsNothing() async throws {
-    let first = "step first on db { run `first` rollback `unfirst` }\n"
+    let first = "step first on db { run `first` rollback anytime `unfirst` }\n"
     world.fail("make a@db1", "remove a@db1", "healthy@db1")
     let run = try world.simulate(first + Self.release("a"), hosts: 1)
     _ = try await run.drive()

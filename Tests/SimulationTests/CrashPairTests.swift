@@ -91,7 +91,7 @@ struct CrashPairTests {
       .succeeded,
       """
       first of {
-        phase gentle { step try on db { run `bad` rollback { run `slow` check `undone` } } }
+        phase gentle { step try on db { run `bad` rollback anytime { run `slow` check `undone` } } }
         phase firm { step try on db { run `firm` rollback `undo` } }
       }
       """

@@ -67,13 +67,6 @@ struct DoubtTests {
     #expect(fleet.started["long@db1"] == 1)
   }
 
-  @Test func aCheckThatHoldsSettlesTheDoubt() async throws {
-    let (simulation, fleet, end) = try await interrupted(with: "check `look`", checkStatus: 0)
-    #expect(end == .ended(.succeeded))
-    #expect(fleet.started["long@db1"] == 1)
-    #expect(await simulation.state.tasks[TaskID("long", host: "db1")]?.outcome == .doneByCheck)
-  }
-
   @Test func aCheckThatDoesNotHoldLeavesTheDoubt() async throws {
     let (_, fleet, end) = try await interrupted(with: "check `look`")
     #expect(end == .stopped(.inDoubt))
@@ -101,9 +94,8 @@ struct DoubtTests {
     _ = try await simulation.drive()
     fleet.powerCut("db1")
     await simulation.journal.setWatch(nil)
-    #expect(try await simulation.drive() == .stopped(.inDoubt))
-    #expect(await simulation.state.unsettled.map(\.step) == [step])
     #expect(try await simulation.rollBack() == .ended(.rolledBack))
+    #expect(await simulation.state.attempts.values.filter(\.wasInDoubt).map(\.task.step) == [step])
   }
 
   @Test func aRerunOfATaskThatIsNotInDoubtIsRefused() async throws {

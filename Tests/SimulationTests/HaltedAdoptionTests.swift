@@ -14,9 +14,9 @@ import Testing
       on failure rollback
       step count { output rows from `count $amount` }
       step vet { require `vet $rows` }
-      step prepare { run `\(prepare)` rollback `-prepare` }
+      step prepare { run `\(prepare)` rollback anytime `-prepare` }
       step cut { run `cut` point of no return "a test" }
-      step pay { run `pay $amount` rollback `-pay` }
+      step pay { run `pay $amount` rollback anytime `-pay` }
       """
     return "input amount = \(amount)\n" + (inPhase ? "phase p { \(steps) }" : steps)
   }
@@ -62,7 +62,7 @@ import Testing
 
   private let world = ChangingWorld()
   private static let cut = #"step cut { run `cut` point of no return "a test" }"#
-  private static let pay = "step pay { run `pay $amount` rollback `-pay` }"
+  private static let pay = "step pay { run `pay $amount` rollback anytime `-pay` }"
 
   /// A run whose payment of 5 has failed, and then the rollback of that.
   private func stuck(_ body: String) async throws -> Simulation {
@@ -100,7 +100,7 @@ import Testing
 
   @Test func aStepThatOnlyUndoesStillDoesSoWhileItsRerunIsDue() async throws {
     let body =
-      "input amount = 5 on failure rollback step only { rollback `old` } \(Self.cut) \(Self.pay)"
+      "input amount = 5 on failure rollback step only { rollback anytime `old` } \(Self.cut) \(Self.pay)"
     let run = try await stuck(body)
     let review = try await run.review(body.replacing("old", with: "new"), rerun: ["only"])
     _ = try await run.drive(ResumeOptions(review: review))

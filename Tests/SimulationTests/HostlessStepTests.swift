@@ -11,10 +11,10 @@ struct HostlessStepTests {
   enum Loss: CaseIterable { case limit, lostHost, failure }
 
   private static let groups: String = #"hosts primary is "db1" hosts standby is "db2" "#
-  private static let backup: String = "run `backup` rollback `-backup`"
+  private static let backup: String = "run `backup` rollback anytime `-backup`"
   private static let migrate: String =
-    " step migrate on primary { run `migrate` rollback `-migrate` }"
-  private static let install: String = "step install on db { run `install` rollback `-install` } "
+    " step migrate on primary { run `migrate` rollback anytime `-migrate` }"
+  private static let install: String = "step install on db { run `install` rollback anytime `-install` } "
   private let world: ChangingWorld = ChangingWorld()
 
   private var hasMigrated: Bool { world.log.contains("migrate@db1") }
@@ -106,7 +106,7 @@ struct HostlessStepTests {
     #expect(end == .ended(.succeeded) && world.log == ["migrate@db1"])
   }
 
-  private static let restart: String = "step restart on web { run `restart` rollback `-restart` }"
+  private static let restart: String = "step restart on web { run `restart` rollback anytime `-restart` }"
 
   private func foreseen(_ steps: String, limit: Set<String>) throws -> [StepPath] {
     let runbook: TestRunbook = try TestRunbook(
@@ -117,8 +117,8 @@ struct HostlessStepTests {
   }
 
   @Test(arguments: [
-    "require `others-are-up`", #"confirm "Restart?""#, "run `drain` rollback at end `enable`",
-    "unless `drained` run `drain` rollback `enable`",
+    "require `others-are-up`", #"confirm "Restart?""#, "run `drain` rollback at end anytime `enable`",
+    "unless `drained` run `drain` rollback anytime `enable`",
   ])
   func aLimitIsKnownToSkipTheStepBeforeAnythingRuns(_ body: String) throws {
     let steps: String = "rolling web by 1 { step before on lb { \(body) } \(Self.restart) }"

@@ -202,7 +202,7 @@ struct InterruptedChangeTests {
     #expect(world.log.last == "remove c2@db1")
   }
 
-  @Test func aCheckDoesNotStandInForTheApplyOfAnActionInDoubt() async throws {
+  @Test func aCheckDoesNotStandInForAFileActionInDoubtOrItsApply() async throws {
     let run = try world.simulate(
       #"step conf on db { write "/conf" { content "new" } apply `reload` check `healthy` }"#,
       hosts: 1)
@@ -210,7 +210,7 @@ struct InterruptedChangeTests {
     run.fleet.powerCut("db1")
     #expect(try await run.drive() == .ended(.succeeded))
     #expect(
-      world.log.map { $0.hasSuffix("reprise_apply@db1") && !$0.contains("(reprise_write)") } == [
+      world.log.map { $0.hasSuffix("reprise_apply@db1") && $0.contains("(reprise_write)") } == [
         true
       ])
   }
@@ -261,7 +261,7 @@ struct InterruptedChangeTests {
     #expect(world.probes.count { $0 == "healthy@db1" } == asked)
   }
 
-  @Test func aDoubtAboutTheRollbackOfAnAbandonedTaskCanBeDecided() async throws {
+  @Test func aDoubtInTheBatchAfterAnAbandonedOneCanBeDecided() async throws {
     world.fail("out@local")
     let run = try world.simulate(
       "rolling db by 1 { step out { run `out` rollback at end `in` } step look on db { check `true` } }",
@@ -272,7 +272,8 @@ struct InterruptedChangeTests {
     run.fleet.powerCut("local")
     #expect(try await run.drive() == .stopped(.inDoubt))
     #expect(try await run.drive(rerun("out")) == .ended(.succeeded))
-    #expect(world.log == ["out@local", "in@local", "out@local", "in@local"])
+    // The first batch stays drained.
+    #expect(world.log == ["out@local", "out@local", "in@local"])
   }
 
   @Test func aRollbackThatAShutdownHasEndedMayHaveRemovedItsBackup() async throws {

@@ -110,8 +110,8 @@ struct KeptCorrectionTests {
       """
       input wanted = \(wanted)
       phase late when wanted { first of {
-        phase one { step try { run `try` rollback `-try` } }
-        phase two { step other { run `other` rollback `-other` } } } }
+        phase one { step try { run `try` rollback anytime `-try` } }
+        phase two { step other { run `other` rollback anytime `-other` } } } }
       step burn { run `burn` point of no return "it is burnt" } \(Self.gate)
       """
     }

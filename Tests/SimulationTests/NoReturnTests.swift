@@ -10,10 +10,10 @@ import Testing
 
 @Suite("Points of no return")
 struct NoReturnTests {
-  private static let before = "step a { run `a` rollback `-a` }"
+  private static let before = "step a { run `a` rollback anytime `-a` }"
   private static let point = #"step p { run `p` point of no return "linked" }"#
-  private static let after = "step b { run `b` rollback `-b` }"
-  private static let flaky = "step f { run `f` rollback `-f` }"
+  private static let after = "step b { run `b` rollback anytime `-b` }"
+  private static let flaky = "step f { run `f` rollback anytime `-f` }"
 
   /// Records the actions in order. `f` fails the first time, `no` always.
   private final class Log: Sendable {
@@ -37,7 +37,7 @@ struct NoReturnTests {
     (#"on failure rollback \#(before) step p { point of no return "x" } \#(flaky)"#, "a f -f f"),
     (#"on failure rollback \#(point) step k { run `k` no rollback "x" } \#(flaky)"#, "p k f -f f"),
     (
-      "on failure rollback step t { run `t` rollback at end `-t` } \(point) \(flaky)",
+      "on failure rollback step t { run `t` rollback at end anytime `-t` } \(point) \(flaky)",
       "t p f -f f -t"
     ),
     ("rolling db by 1 { on failure rollback \(before) \(point) \(flaky) }", "a p f -f f a p f"),
@@ -95,7 +95,7 @@ struct NoReturnTests {
   @Test func aParallelBranchIsUndoneOnlyIfItWaitsForThePoint() async throws {
     let log = Log()
     let simulation = try log.simulate(
-      "parallel { step b after p { run `b` rollback `-b` } \(Self.point) \(Self.before) }")
+      "parallel { step b after p { run `b` rollback anytime `-b` } \(Self.point) \(Self.before) }")
     _ = try await simulation.drive()
     let preview = RollbackPreview(await simulation.state).entries.map { "\($0.name) \($0.verdict)" }
     #expect(preview == ["p pointOfNoReturn", "a protected", "b wouldUndo"])
@@ -106,7 +106,7 @@ struct NoReturnTests {
   @Test(arguments: [
     (before + #"step p { run `p` no rollback "x" }"# + flaky, false),
     (point + before + flaky, false),
-    (before + point + "step f { run `fixed` rollback `-f` }", true),
+    (before + point + "step f { run `fixed` rollback anytime `-f` }", true),
   ])
   func anEditMayFixLaterStepsButNotRemoveTheBarrier(_ edit: String, _ isAllowed: Bool) async throws
   {

@@ -65,7 +65,7 @@ struct ParallelBatchTests {
     let world = ChangingWorld()
     world.fail("change@db1")
     let run = try world.simulate(
-      "rolling db by 1 in parallel up to 2 { on failure rollback step a on db { run `change` rollback `slow` } }",
+      "rolling db by 1 in parallel up to 2 { on failure rollback step a on db { run `change` rollback anytime `slow` } }",
       hosts: 4)
     #expect(try await run.drive() == .ended(.failed))
     #expect(world.log.sorted() == ["change@db1", "change@db2", "slow@db1"])
@@ -90,7 +90,7 @@ struct ParallelBatchTests {
       """
       rolling db by 1 in parallel {
         on failure rollback
-        step prepare on db { run `slow` rollback `undo` }
+        step prepare on db { run `slow` rollback anytime `undo` }
         step commit on db { run `commit` point of no return "a test" }
       }
       """, hosts: 2)

@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Adopting other hosts and moved steps")
 struct ReconciliationTests {
-  private static let step = "step s on db { run `s` rollback `-s` }"
+  private static let step = "step s on db { run `s` rollback anytime `-s` }"
   private static let rolling = "rolling db by 1 { \(step) }"
   private let world = ChangingWorld()
 
@@ -40,7 +40,7 @@ struct ReconciliationTests {
 
   @Test(arguments: [step, rolling])
   func anAddedHostGetsAcceptedStepsToo(_ body: String) async throws {
-    let body = "step first on db { run `first` rollback `-first` } " + body
+    let body = "step first on db { run `first` rollback anytime `-first` } " + body
     let run = try await failed(body)
     let review = try await run.review(
       body, hosts: ["db1", "db2", "db3", "db4"], accept: ["first", "s"])
@@ -94,7 +94,7 @@ struct ReconciliationTests {
 
   @Test func aHostThatAnEditedFilterSelectsGetsTheAcceptedStep() async throws {
     func body(_ filter: String) -> String {
-      "step first on db \(filter) { run `first` rollback `-first` } " + Self.step
+      "step first on db \(filter) { run `first` rollback anytime `-first` } " + Self.step
     }
     let run = try await failed(body(#"where host != "db3""#))
     let review = try await run.review(body(""), accept: ["first"])
@@ -106,7 +106,7 @@ struct ReconciliationTests {
   }
 
   @Test func noHostJoinsAFinishedScopeThatItsFailureWouldUndo() async throws {
-    let body = "phase p { on failure rollback step t on db { run `t` rollback `-t` } } " + Self.step
+    let body = "phase p { on failure rollback step t on db { run `t` rollback anytime `-t` } } " + Self.step
     let run = try await failed(body)
     let review = try await run.review(
       body, hosts: ["db1", "db2", "db3", "db4"], accept: ["t", "s"])
@@ -119,7 +119,7 @@ struct ReconciliationTests {
       """
       step find { output some from `who` }
       hosts found in db from output some
-      rolling db by 1 { step one on found { run `one` rollback `-one $found` } }
+      rolling db by 1 { step one on found { run `one` rollback anytime `-one $found` } }
       rolling db by 3 { step two on found { run `two` no rollback "a test" } }
       """)
     _ = try await run.drive()
@@ -130,14 +130,14 @@ struct ReconciliationTests {
 
   @Test func anotherStepWithTheSameNameIsNotTakenForAMove() async throws {
     let run = try await failed("phase a { \(Self.step) }")
-    let edited = "phase b { step s on db { run `other` rollback `-other` } }"
+    let edited = "phase b { step s on db { run `other` rollback anytime `-other` } }"
     let review = try await run.review(edited, accept: ["a/s"])
     #expect(review.difference.removed == ["a/s"] && review.difference.added == ["b/s"])
   }
 
   @Test(arguments: [
     rolling, #"for x in ["a"] { \#(step) }"#, "phase p { \(rolling) }",
-    "step s { run `s` rollback `-s` }",
+    "step s { run `s` rollback anytime `-s` }",
   ])
   func anAcceptedStepCannotMoveWhereItWouldRunAgain(_ edited: String) async throws {
     let run = try await failed(Self.step)
@@ -160,7 +160,7 @@ struct ReconciliationTests {
 
   @Test func aStepThatIsMovedAndChangedKeepsItsResults() async throws {
     let run = try await failed(Self.step)
-    let edited = "phase p { step s on db { run `fixed` rollback `-s` } }"
+    let edited = "phase p { step s on db { run `fixed` rollback anytime `-s` } }"
     let review = try await run.review(edited, accept: ["s"])
     #expect(try await run.drive(ResumeOptions(review: review)) == .ended(.succeeded))
     #expect(world.log.filter { $0.hasPrefix("fixed") } == ["fixed@db2"])
@@ -183,7 +183,7 @@ struct ReconciliationTests {
     let body = """
       step find on db { output stale from `who` }
       hosts old in db from output stale
-      step s on old { run `s` rollback `-s` }
+      step s on old { run `s` rollback anytime `-s` }
       """
     let run = try await failed(body)
     let review = try await run.review(

@@ -81,8 +81,8 @@ struct RehearsalTests {
       """, hosts: 1)
     let test = TestCase(name: "all", origin: runbook.plan.origin)
     let findings = try await Examination(Rehearsal(test, runbook.plan, runbook.binding)).findings
-    #expect(findings.map(\.step) == ["a", "b"])
-    #expect(findings.map { $0.remedy?.contains("if interrupted rerun") } == [true, false])
+    #expect(findings.map(\.step) == ["a"])
+    #expect(findings.map { $0.remedy?.contains("if interrupted rerun") } == [true])
   }
 
   /// A power cut also hits the parallel step, and a failed attempt leaves nothing for a check to see.
@@ -135,7 +135,7 @@ struct RehearsalTests {
       make: { step in
         let code = Code(text: "true", origin: step.origin)
         step.checks = [Check(subject: .code(code, says: nil), text: "`true`", origin: step.origin)]
-      }, found: "wrongly counts as done")
+      }, found: "misleads the operator")
     _ = try await plant(fault, in: runbook)
   }
 

@@ -27,12 +27,12 @@ struct RerunRollbackTests {
       func step(_ name: String, _ undo: String, _ value: String = "-") -> String {
         let edit = isEdited && rerun.contains(name) ? "again" : "once"
         return
-          "step \(name) on db { run `\(name) \(unit) \(value) \(edit)` rollback `\(undo) \(unit) \(value)` }\n"
+          "step \(name) on db { run `\(name) \(unit) \(value) \(edit)` rollback anytime `\(undo) \(unit) \(value)` }\n"
       }
       let steps =
         (isEdited && addsStep ? step("prepare", "unprepare") : "")
         + (drains
-          ? "step drain on db { run `drain \(unit) -` rollback at end `undrain \(unit) -` }\n" : "")
+          ? "step drain on db { run `drain \(unit) -` rollback at end anytime `undrain \(unit) -` }\n" : "")
         + step("fetch", "unfetch", "$version") + step("stop", "up")
         + step("swap", "unswap", "$version")
         + "step probe on db { check `probe \(unit) - \(isEdited ? "again" : "once")` }\n"

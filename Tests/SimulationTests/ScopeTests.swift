@@ -50,13 +50,13 @@ struct ScopeTests {
 
   @Test func aFailedPhaseUndoesItsOwnStepsInReverseOrder() async throws {
     let runbook = """
-      step before on db { run `before` rollback `undo-before` }
+      step before on db { run `before` rollback anytime `undo-before` }
       phase work {
         on failure rollback
-        step a on db { run `work/a` rollback `undo-a` }
+        step a on db { run `work/a` rollback anytime `undo-a` }
         step kept on db { run `work/kept` no rollback "a test" }
-        step b on db { run `work/b` rollback `undo-b` }
-        step c on db { run `work/c` rollback `undo-c` }
+        step b on db { run `work/b` rollback anytime `undo-b` }
+        step c on db { run `work/c` rollback anytime `undo-c` }
       }
       """
     let fleet = fleet(failing: ["work/c@db1"])
@@ -79,8 +79,8 @@ struct ScopeTests {
     let runbook = """
       phase work {
         on failure rollback
-        step a on db { run `work/a` rollback `undo-a` }
-        step b on db { run `work/b` rollback `undo-b` }
+        step a on db { run `work/a` rollback anytime `undo-a` }
+        step b on db { run `work/b` rollback anytime `undo-b` }
       }
       """
     let fleet = SimulatedFleet { _, script, before in
@@ -97,8 +97,8 @@ struct ScopeTests {
   @Test func aRolledBackRunCannotBeResumed() async throws {
     let runbook = """
       on failure rollback
-      step a on db { run `a` rollback `undo-a` }
-      step b on db { run `b` rollback `undo-b` }
+      step a on db { run `a` rollback anytime `undo-a` }
+      step b on db { run `b` rollback anytime `undo-b` }
       """
     let simulation = try Simulation(runbook, fleet: fleet(failing: ["b"]))
     #expect(try await simulation.drive() == .ended(.rolledBack))
@@ -108,9 +108,9 @@ struct ScopeTests {
   @Test func aFailedRollbackStopsThereAndIsResumed() async throws {
     let runbook = """
       on failure rollback
-      step a on db { run `a` rollback `undo-a` }
-      step b on db { run `b` rollback `undo-b` }
-      step c on db { run `c` rollback `undo-c` }
+      step a on db { run `a` rollback anytime `undo-a` }
+      step b on db { run `b` rollback anytime `undo-b` }
+      step c on db { run `c` rollback anytime `undo-c` }
       """
     let fleet = SimulatedFleet { _, script, before in
       SimulatedFleet.Result(status: script == "c" || (script == "undo-b" && before == 0) ? 1 : 0)
@@ -293,8 +293,8 @@ struct ScopeTests {
   ) async throws {
     let runbook = """
       first of {
-        phase one { step x on db { run `one/x` rollback `undo-one` } }
-        phase two { step x on db { run `two/x` rollback `undo-two` } }
+        phase one { step x on db { run `one/x` rollback anytime `undo-one` } }
+        phase two { step x on db { run `two/x` rollback anytime `undo-two` } }
       }
       step after on db { run `after` no rollback "a test" }
       """
@@ -585,9 +585,9 @@ struct ScopeTests {
   @Test func aRollbackUndoesEachStepOnceAfterACrashAtAnyEvent() async throws {
     let runbook = """
       on failure rollback
-      step a on db { run `a` rollback `undo-a` }
-      step b on db { run `b` rollback `undo-b` }
-      step c on db { run `c` rollback `undo-c` }
+      step a on db { run `a` rollback anytime `undo-a` }
+      step b on db { run `b` rollback anytime `undo-b` }
+      step c on db { run `c` rollback anytime `undo-c` }
       """
     let whole = try Simulation(runbook, hosts: 2, fleet: fleet(failing: ["c"]))
     _ = try await whole.drive()

@@ -39,11 +39,11 @@ struct SettlingTests {
       await simulation.state.steps[Instance("other")] == nil, "no guess")
   }
 
-  @Test func aCheckSettlesTheDoubtWhenTheOutputHasItsOwnCode() async throws {
+  @Test func aCheckSettlesNoDoubtEvenIfTheOutputHasItsOwnCode() async throws {
     let (simulation, fleet) = try await interrupted(
       with: "check `look` output colour from `source`")
-    #expect(try await simulation.drive() == .ended(.succeeded))
-    #expect(fleet.started == ["long@local": 1, "red@local": 1])
+    #expect(try await simulation.drive() == .stopped(.inDoubt))
+    #expect(fleet.started == ["long@local": 1])
   }
 
   @Test func aDefaultDoesNotReplaceALostValue() async throws {
@@ -102,8 +102,7 @@ struct SettlingTests {
     #expect(state.outcome == .failed)
   }
 
-  /// A true expression says nothing of what the host did. A false one fails the task, even where the
-  /// check on the host holds.
+  /// A true expression says nothing of what the host did. Nor does a false one.
   @Test(arguments: [false, true])
   func anExpressionSettlesNoDoubt(_ hasCheckOnHost: Bool) throws {
     let checks = hasCheckOnHost ? "check `look` check not sure" : "check sure"
@@ -126,10 +125,6 @@ struct SettlingTests {
     if hasCheckOnHost { events.append(.polled(id, ExchangeEnd(verdict: .complete), answers: [])) }
     for event in events { state.apply(Fact(time: Timestamp(milliseconds: 1), event: event)) }
     let decisions = Scheduler.advance(&state, at: Timestamp(milliseconds: 2))
-    if hasCheckOnHost {
-      #expect(state.tasks[id]?.outcome == .failed(.check(1)))
-    } else {
-      #expect(decisions.stop == .inDoubt)
-    }
+    #expect(decisions.stop == .inDoubt)
   }
 }

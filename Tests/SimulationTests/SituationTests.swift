@@ -112,8 +112,8 @@ struct SituationTests {
     let run = try world.simulate(
       """
       on failure rollback
-      step drain on db { run `drain` rollback at end `undrain` }
-      step change on db { run `change` rollback `undo` }
+      step drain on db { run `drain` rollback at end anytime `undrain` }
+      step change on db { run `change` rollback anytime `undo` }
       """, hosts: 1)
     world.fail("change@db1", "undo@db1")
     #expect(try await run.drive() == .ended(.rollbackFailed))

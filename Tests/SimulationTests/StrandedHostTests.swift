@@ -12,7 +12,7 @@ struct StrandedHostTests {
   /// `stop` fails on db1.
   private func failedRun(_ body: String, alsoFailing others: String...) async throws -> Simulation {
     let text = ["stop", "backup", "wipe"].reduce(body) {
-      $0.replacing($1.uppercased(), with: "step \($1) on db { run `\($1)` rollback `-\($1)` }")
+      $0.replacing($1.uppercased(), with: "step \($1) on db { run `\($1)` rollback anytime `-\($1)` }")
     }
     // A change may follow a step that has lost the only host of an `optional` group.
     let second = text.contains("on second") ? #"hosts second optional is "db2" "# : ""
@@ -30,19 +30,19 @@ struct StrandedHostTests {
 
   @Test(arguments: [
     "phase p { STOP BACKUP }",
-    "phase p { step halt on db { run `halt` rollback at end `start` } STOP }",
+    "phase p { step halt on db { run `halt` rollback at end anytime `start` } STOP }",
     "phase p { phase q { STOP } BACKUP }",
     "phase p { on failure continue\nphase q { STOP BACKUP } }",
     "phase p { STOP step ready on db { check `ready` } }",
-    "phase p { STOP step dump { run `dump` rollback `-dump` } }",
+    "phase p { STOP step dump { run `dump` rollback anytime `-dump` } }",
     "phase p { STOP rolling db by 1 { BACKUP } }",
     #"for item in ["a", "b"] { STOP }"#,
     "rolling db by 2 { STOP BACKUP }",
-    "parallel { STOP step backup on db after stop { run `backup` rollback `-backup` } }",
+    "parallel { STOP step backup on db after stop { run `backup` rollback anytime `-backup` } }",
     """
     hosts one is "db1"
     STOP
-    rolling db by 1 { step move on one { run `move` rollback `-move` } BACKUP }
+    rolling db by 1 { step move on one { run `move` rollback anytime `-move` } BACKUP }
     """,
     """
     hosts one is "db1"
@@ -50,13 +50,13 @@ struct StrandedHostTests {
       STOP
       step find on one { output name from `find` }
       hosts leader in db from output name
-      step backup on leader { run `backup` rollback `-backup` }
+      step backup on leader { run `backup` rollback anytime `-backup` }
     }
     """,
     """
     hosts one is "db1"
     STOP
-    phase p { step out on db { run `out` rollback `in` } step move on one { run `move` rollback `-move` } BACKUP }
+    phase p { step out on db { run `out` rollback anytime `in` } step move on one { run `move` rollback anytime `-move` } BACKUP }
     """,
   ])
   func theyGetNoFurtherChangeUntilTheyHaveFinishedIt(_ block: String) async throws {
@@ -79,13 +79,13 @@ struct StrandedHostTests {
       ["db2", "db3"]
     ),
     ("input full = false\nphase p { STOP phase q when full { BACKUP } }", ["db2", "db3"]),
-    ("phase p { STOP step tell { run `tell` rollback `-` on failure continue } }", ["db2", "db3"]),
+    ("phase p { STOP step tell { run `tell` rollback anytime `-` on failure continue } }", ["db2", "db3"]),
     (
-      "STOP phase p { rolling db by 1 { step tell { run `tell` rollback `-` } BACKUP } }",
+      "STOP phase p { rolling db by 1 { step tell { run `tell` rollback anytime `-` } BACKUP } }",
       ["db2", "db3"]
     ),
-    (#"phase p { STOP step move on second { run `move` rollback `-` } }"#, ["db3"]),
-    ("parallel { step drain on db { run `out` rollback at end `in` } STOP }", ["db2", "db3"]),
+    (#"phase p { STOP step move on second { run `move` rollback anytime `-` } }"#, ["db3"]),
+    ("parallel { step drain on db { run `out` rollback at end anytime `in` } STOP }", ["db2", "db3"]),
     ("rolling db by 2 { STOP }", ["db2"]),
     (
       "rolling db by 2 { on failure continue up to 2\nphase p { STOP step tell { check `tell` } } }",
@@ -108,7 +108,7 @@ struct StrandedHostTests {
     "first of { phase p { STOP } phase q { BACKUP } }",
     """
     hosts one is "db1"
-    phase o { first of { phase p { step stop on one { run `stop` rollback `-stop` } } phase q { BACKUP } } }
+    phase o { first of { phase p { step stop on one { run `stop` rollback anytime `-stop` } } phase q { BACKUP } } }
     """,
   ])
   func aFailedRollbackKeepsThemFromPassingTheNextAlternative(_ block: String) async throws {
@@ -123,9 +123,9 @@ struct StrandedHostTests {
     _ = try await failedRun(
       """
       on failure continue
-      phase p { STOP step move on second { run `move` rollback `-` } }
+      phase p { STOP step move on second { run `move` rollback anytime `-` } }
       BACKUP
-      step drop { run `drop` rollback `-drop` }
+      step drop { run `drop` rollback anytime `-drop` }
       """, alsoFailing: "backup@db3")
     #expect(hosts(of: "backup") == ["db3"] && hosts(of: "drop") == [])
   }
@@ -156,7 +156,7 @@ struct StrandedHostTests {
     let run = try await failedRun(
       """
       on failure continue
-      phase p { step stop on db { check `stop` } step move on second { run `move` rollback `-` } }
+      phase p { step stop on db { check `stop` } step move on second { run `move` rollback anytime `-` } }
       step absent \(place) { check `absent` }
       \(action)
       """)
@@ -167,7 +167,7 @@ struct StrandedHostTests {
 
   @Test(arguments: [
     ("step stop on db { check `stop` } BACKUP", "db1"),
-    (#"phase p { STOP step move on second { run `move` rollback `-` } }"#, "db2"),
+    (#"phase p { STOP step move on second { run `move` rollback anytime `-` } }"#, "db2"),
   ])
   func aHostThatCatchesUpIsCheckedWhateverOthersHaveDone(_ body: String, _ host: String)
     async throws
@@ -177,7 +177,7 @@ struct StrandedHostTests {
       on failure continue
       \(body)
       step look on db { check `look` }
-      step notify { run `notify` rollback `-` }
+      step notify { run `notify` rollback anytime `-` }
       WIPE
       """)
     #expect(hosts(of: "notify").count == 1)
@@ -200,8 +200,8 @@ struct StrandedHostTests {
     _ = try await failedRun(
       """
       on failure continue
-      phase p { STOP step dump { run `dump` rollback `-dump` } }
-      step drop { run `drop` rollback `-drop` }
+      phase p { STOP step dump { run `dump` rollback anytime `-dump` } }
+      step drop { run `drop` rollback anytime `-drop` }
       """)
     #expect(hosts(of: "drop") == [])
   }
@@ -212,7 +212,7 @@ struct StrandedHostTests {
       """
       rolling db by 2 \(width) {
         on failure continue up to \(limit)
-        step drain on db { run `out` rollback at end `in` }
+        step drain on db { run `out` rollback at end anytime `in` }
         phase p { STOP BACKUP }
       }
       """)

@@ -29,8 +29,8 @@ struct StuckRollbackTests {
   }
 
   @Test(arguments: [
-    "phase p { step a { run `a` rollback at end `stuck` } } step b { run `b` rollback `true` }",
-    "first of { phase p { step a { run `stuck` rollback `stuck` } } phase q { step b { run `b` rollback `true` } } }",
+    "phase p { step a { run `a` rollback at end anytime `stuck` } } step b { run `b` rollback anytime `true` }",
+    "first of { phase p { step a { run `stuck` rollback anytime `stuck` } } phase q { step b { run `b` rollback anytime `true` } } }",
   ])
   func theRunContinuesAfterASkipInABlock(_ runbook: String) async throws {
     let fleet = SimulatedFleet { _, script, _ in .init(status: script == "stuck" ? 1 : 0) }

@@ -235,8 +235,8 @@ struct UndoOrderTests {
     let run = try world.simulate(
       """
       on failure continue
-      step backup on db { run `backup` rollback `discard` }
-      step migrate on db { run `migrate` rollback `restore` }
+      step backup on db { run `backup` rollback anytime `discard` }
+      step migrate on db { run `migrate` rollback anytime `restore` }
       """, hosts: 2)
     _ = try await run.drive()
     _ = try await run.drive()

@@ -39,7 +39,7 @@ struct WayOutTests {
       "healthy@db2")
     let offered = await run.situation.next.all
     #expect(
-      offered.contains(.recheck(["switch@db2"]))
+      offered.contains(.actAgain(["switch@db2"]))
         && offered.contains(.finishedByHand(["switch@db1"])))
     world.fail()
     #expect(
@@ -48,12 +48,12 @@ struct WayOutTests {
   }
 
   @Test(arguments: [
-    "phase try { on failure rollback step b { run `b` rollback `-b` } }",
-    "first of { phase try { step b { run `b` rollback `-b` } } phase other { step c { check `c` } } }",
+    "phase try { on failure rollback step b { run `b` rollback anytime `-b` } }",
+    "first of { phase try { step b { run `b` rollback anytime `-b` } } phase other { step c { check `c` } } }",
   ])
   func aPhaseThatWasRolledBackCanBeTriedAgain(block: String) async throws {
     let run = try await failed(
-      "step a { run `a` rollback `-a` } " + block, by: "b@local", "c@local")
+      "step a { run `a` rollback anytime `-a` } " + block, by: "b@local", "c@local")
     #expect(await run.situation.next.all.contains(.rewind(to: "try")))
     world.fail()
     let actions = try await world.actions { () async throws in

@@ -154,8 +154,8 @@ extension RunbookModel.Step {
       let rollback =
         switch undo {
         case .never: "no rollback \"a test\""
-        case .onRollback: "rollback `undo \(id) 0 0 \(rest)`"
-        case .atEnd: "rollback at end `undo \(id) 0 0 \(rest)`"
+        case .onRollback: "rollback anytime `undo \(id) 0 0 \(rest)`"
+        case .atEnd: "rollback at end anytime `undo \(id) 0 0 \(rest)`"
         }
       return "run `act \(id) \(version) \(failsAt) \(rest)` \(rollback)"
     case .output(let hasDefault, let isLasting):
