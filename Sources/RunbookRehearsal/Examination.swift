@@ -195,6 +195,8 @@ package struct Examination: Sendable {
         }
         continue
       }
+      // A simulated output is the same before and after the action, so a check that reads it can't be judged.
+      if question.isMisleading, !step.checks.contains(where: \.readsOwnOutputs) { add(.misleads(id.step)) }
       if !step.checks.isEmpty, !question.isDone { continue }
       if let printed = step.outputs.first(where: { $0.source == nil && $0.defaultValue == nil }) {
         add(.losesOutput(id.step, printed.name))

@@ -50,6 +50,8 @@ package struct Rehearsal: Sendable {
     var doubt: Doubt
     /// Whether the action is really in effect, as the operator would see on the host.
     var isDone: Bool
+    /// The step's checks have passed, although its action has had no effect.
+    var isMisleading: Bool
   }
 
   package struct End: Sendable {
@@ -272,13 +274,23 @@ package struct Rehearsal: Sendable {
       let place = TestCase.Place(id, in: state)
       // An operator does not accept an action whose result is wrong, and lets the rollback of a failed one run.
       let isDone = hosts.now.done[place] != nil && (isUndone || !hosts.failsCheck(at: place))
-      if let doubt = state.tasks[id]?.doubt { asked[id] = Question(doubt: doubt, isDone: isDone) }
+      if let known = state.tasks[id], let doubt = known.doubt {
+        let isMisleading = !isUndone && hosts.now.done[place] == nil && known.passesChecks
+        asked[id] = Question(doubt: doubt, isDone: isDone, isMisleading: isMisleading)
+      }
       let task = TaskName(id.description)
       if isDone != isUndone, state.tasks[id]?.doubt != .actionUnfinished { options.accepted.append(task) } else { options.rerun.append(task) }
     }
     let steps = Set(state.questions.map(\.step)).subtracting(denied)
     options.approved = steps.filter { state.index.step($0)?.askedValue == nil }.sorted()
     return options
+  }
+}
+
+extension TaskState {
+  fileprivate var passesChecks: Bool {
+    let answers = lastAnswers.filter { $0.stage == .check }
+    return !answers.isEmpty && answers.allSatisfy { $0.answer == .holds }
   }
 }
 

@@ -31,6 +31,13 @@ package struct RehearsalFinding: Hashable, Sendable {
       remedy: "remove `\(cause)`, and add a `check` that tells whether it was done")
   }
 
+  static func misleads(_ step: StepPath) -> RehearsalFinding {
+    RehearsalFinding(
+      step: step,
+      text: "its `check` passes even if the host fails before the action, and so misleads the operator",
+      remedy: "make the `check` test what the step changes")
+  }
+
   static func neverRuns(_ step: StepPath) -> RehearsalFinding {
     RehearsalFinding(
       step: step, text: "it never runs: its `unless` always passes",

@@ -15,8 +15,8 @@ package enum Safeguard: String, CaseIterable, Codable, Hashable, Sendable {
   case rollbackLock = "rollback-lock"
   /// The run was copied to another state.
   case lostCopy = "lost-copy"
-  /// `--limit` leaves out a question with named approvers, or a step before a point of no return. Or a selection leaves out a guard. Or a correction
-  /// may need such a question, and the run can't go back to it.
+  /// `--limit` leaves a step before a change without hosts, or a selection leaves out a guard. Or a correction may need
+  /// a question with named approvers, and the run can't go back to it.
   case skippedGuard = "skipped-guard"
   /// `--limit` or `--without` has kept a host's value from a `$NAME_by_host` that a change may depend on.
   case shortList = "short-list"
