@@ -185,7 +185,6 @@ package struct CollisionTrial {
       guard state.outcome == .closed else { return }
       // Closing is the decision to leave the drains to whoever comes next.
       world.drains = world.drains.filter { $0.key.run != number }
-      world.owedDrains = world.owedDrains.filter { $0.run != number }
     }
   }
 
@@ -264,8 +263,9 @@ package struct CollisionTrial {
       known.runbook == theirs.runbook ? own.hosts.intersection(other.hosts) : []
     if theirs.isAlive { return !shared.isEmpty }
     let isSilent: Bool = other.isCutOff && lostHost.map(shared.contains) == true
-    return isSilent || !shared.isDisjoint(with: other.busyHosts)
-      || other.drains && other.isCutOff && other.state.outcome != .closed
-      || world.owedDrains.contains { $0.run == otherNumber }
+    if isSilent || !shared.isDisjoint(with: other.busyHosts) { return true }
+    // A rollback reopens a closed run, and its drains then count again.
+    if other.state.outcome == .closed { return false }
+    return other.drains && other.isCutOff || world.owedDrains.contains { $0.run == otherNumber }
   }
 }

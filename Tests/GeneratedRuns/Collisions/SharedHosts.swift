@@ -57,6 +57,8 @@ final class SharedHosts: Sendable {
     return world.withLock { (world: inout World) -> SimulatedFleet.Result in
       if call.probe != nil {
         let holds: Bool = call.script != "is-drained" || !world.drains(beside: mark).isEmpty
+        // A run that has drained this host before takes the drain that it finds for its own.
+        if holds, call.script == "is-drained" { world.owedDrains.insert(mark) }
         return SimulatedFleet.Result(status: holds ? 0 : 1)
       }
       world.judge(call.script, mark)
