@@ -320,7 +320,7 @@ class Docker(AnyEngine, Inventoried):
         self.sh("echo edited >/srv/conf")
         self.place.reprise("rollback", "r", "--yes", status=75)
         self.place.reprise("close", "r")
-        self.place.reprise("gc")
+        self.place.reprise("gc", "--older-than=0")
         self.assertEqual(self.sh("ls -A /srv; cat /srv/conf"), "conf\nedited\n")
 
     def test_an_uploaded_directory_warns_that_its_old_files_are_all_that_would_remain(self):

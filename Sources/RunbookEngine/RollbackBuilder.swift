@@ -43,7 +43,10 @@ struct RollbackBuilder {
       exchange.environment.merge(LaterWork(after: id, in: present.state, now: now).variables) { $1 }
     }
     if step.rollback == .byAction {
-      exchange.environment["reprise_done"] = hasLeftSomething ? "yes" : ""
+      exchange.environment["reprise_done"] = hasLeftSomething(before: attempt.key) ? "yes" : ""
+      if let task = present.state.tasks[id], task.isBackupGone, task.isDecided {
+        exchange.environment["reprise_leave"] = "yes"
+      }
     }
     if isAlone || pass.apply == .isDue
       || step.isApply == true && ApplyTrigger(of: id, in: present.state).isDueToAnotherUser
@@ -72,7 +75,7 @@ struct RollbackBuilder {
     let probe = Exchange.Probe(
       stage: .require, index: 0, script: past.script(for: program, id, step), limit: limit)
     var exchange = past.exchange(key, [.probe(probe)], id, step, attempt: 1)
-    exchange.environment["reprise_done"] = hasLeftSomething ? "yes" : ""
+    exchange.environment["reprise_done"] = hasLeftSomething(before: nil) ? "yes" : ""
     return exchange
   }
 
@@ -84,12 +87,14 @@ struct RollbackBuilder {
 
   /// Whether the host must still have the change's backup: the action made a change, and no earlier rollback was
   /// interrupted or failed only its check (either may have finished and removed the backup).
-  private var hasLeftSomething: Bool {
+  private func hasLeftSomething(before current: AttemptKey?) -> Bool {
     let state = present.state
+    // Even an action that failed has left something, if a clean-up has removed it.
+    if state.tasks[id]?.isBackupGone == true { return true }
     let attempts = (state.tasks[id]?.attempts ?? []).compactMap { state.attempts[$0] }.filter {
       $0.attempt.purpose == .rollback || pass.record?.attempts.contains($0.id) != false
     }
-    let earlier = attempts.last?.attempt.purpose == .rollback ? attempts.dropLast() : attempts[...]
+    let earlier = attempts.filter { $0.id != current }
     // An attempt that ran only `apply` has left no note if none was pending, or if another user wrote the file.
     let mayOnlyApply = step.apply != nil && !step.unless.isEmpty
     if mayOnlyApply, pass.apply == .isPostponed { return false }

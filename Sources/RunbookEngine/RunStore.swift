@@ -83,6 +83,9 @@ package protocol RunStore: ArchiveSource {
     _ run: String, to place: String, ownerIsGone: Bool
   ) async throws(JournalError) -> Bool
 
+  /// Adds an event to a run that nobody drives, unless the run has changed since `run` was read.
+  func note(_ event: Event, in run: RunSummary) async throws(JournalError)
+
   /// Leaves a request for the owner of a run, which finds it with `requests()`; returns its number.
   func request(
     _ kind: OperatorRequest.Kind, of run: String, by name: String

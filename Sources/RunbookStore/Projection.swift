@@ -21,6 +21,7 @@ enum Projection {
       if epoch > 1 { try Shelves.takeOff(run, db) }
       try db.run(
         "UPDATE summary SET ended = NULL, outcome = NULL, stopped = NULL WHERE run = ?", run)
+    case .backupsRemoved: try Shelves.takeOff(run, db)
     case .ownerLeft:
       try db.run(
         "UPDATE summary SET stopped = ? WHERE run = ?", EventCoding.encode(fact.event), run)
@@ -45,7 +46,8 @@ enum Projection {
       .confirmed, .denied, .doubtSettled, .rollbackSkipped, .taskReopened, .conditionReopened,
       .rewindStarted, .rewindEnded, .resultsKept, .taskReinstated, .checksRetried,
       .overridden, .filesRead, .waitEnded, .approvalLapsed,
-      .answered, .rediscovered, .refreshed, .roundBegun, .questionAsked, .rollbackHalted, .scopeReopened, .noReturnOverridden:
+      .answered, .rediscovered, .refreshed, .roundBegun, .questionAsked, .rollbackHalted,
+      .scopeReopened, .noReturnOverridden:
       break
     }
   }

@@ -303,7 +303,7 @@ package struct Trial: Sendable {
           case .rebootedBeforeClaim: started.contains(key) || fleet.powerCuts == 0
           case .directoryReplaced: !fleet.lostDirectories.contains(id.host ?? "local")
           case .actionUnfinished: succeeded.contains(key)
-          case .unlessHolds, .wrapperDied, .claimTorn, .unreachable, .changed, .edited, .outputLost, .valueLost,
+          case .unlessHolds, .wrapperDied, .claimTorn, .unreachable, .changed, .backupLost, .edited, .outputLost, .valueLost,
             .overdue, .cancelled:
             true
           }

@@ -22,6 +22,7 @@ enum EventSamples {
     case .ownerLeft: "ownerLeft"
     case .runEnded: "runEnded"
     case .runCopied: "runCopied"
+    case .backupsRemoved: "backupsRemoved"
     case .retired(let fields, _): fields["event"] ?? ""
     case .hostAbandoned: "hostAbandoned"
     case .cancelRequested: "cancelRequested"
@@ -90,7 +91,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 74
+  static let caseCount = 75
 
   private static let runs: [Event] =
     [
@@ -131,6 +132,7 @@ enum EventSamples {
     .hostGreeted(host: "db-1", bootID: "b", directoryID: "d", freeBytes: 1 << 50),
     .hostGreeted(host: .local, bootID: "", directoryID: "d\\\n\t\r/", freeBytes: 0),
     .hostAbandoned(host: "db-1", by: "ada@desk"), .runCopied(to: "/srv/archive"),
+    .backupsRemoved([TaskID("config", on: .host("db-1"))], without: ["db-2"]),
     .retired(fields: ["event": "featureUsed", "feature": "directories"], meaning: []),
     .placesResolved([
       PlacedHost("db-1", machine: HostPlace(endpoint: "db port 22")),

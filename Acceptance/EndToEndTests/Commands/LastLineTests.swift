@@ -83,7 +83,7 @@ struct LastLineTests {
     #expect(lines(unasked).last?.contains("--purge --yes") ?? false, "\(unasked.text)")
     #expect(try await place.reprise("stash", "aside", "--purge", "--yes").status == 0)
     let undone = try await place.reprise("rollback", "aside")
-    #expect(undone.status == 1, "\(undone.text) \(undone.errorText)")
+    #expect(undone.status == 75, "\(undone.text) \(undone.errorText)")
     #expect(undone.text.contains("removed for good"), "\(undone.text)")
     #expect(!undone.text.contains("aside undone"), "\(undone.text)")
   }

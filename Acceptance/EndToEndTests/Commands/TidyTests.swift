@@ -116,14 +116,12 @@ struct TidyTests {
       _ = try site.shell("state=\(site.stateHome)/made/state; \(loss)")
       let before = try site.shell("ls marks; cat marks/* 2>/dev/null || true")
       let undone = try await site.reprise("rollback", "work")
-      #expect(undone.status == 1, "\(undone.text)")
-      #expect(undone.text.contains("it can't be restored"), "\(undone.text)")
+      #expect(undone.status == 75, "\(undone.text)")
+      #expect(undone.text.contains("can't restore"), "\(undone.text)")
       #expect(try site.shell("ls marks; cat marks/* 2>/dev/null || true") == before)
       // Who has seen that says to leave it.
-      let advice = try #require(undone.text.firstMatch(of: /touch \S+\/leave/)?.0)
-      _ = try site.shell(String(advice))
-      let resumed = try await site.reprise("resume", "work")
-      #expect(resumed.text.contains("was left unchanged"), "\(resumed.text) \(resumed.errorText)")
+      let resumed = try await site.reprise("resume", "work", "--rerun", "one")
+      #expect(resumed.text.contains("can't restore"), "\(resumed.text) \(resumed.errorText)")
       let found =
         "cat \(site.stateHome)/made/state/reprise/kept-files/*/*/replaced/f 2>/dev/null || true"
       #expect(try site.shell(found) == (loss.contains("replaced") ? "mine\n" : ""))
@@ -138,7 +136,8 @@ struct TidyTests {
       try site.writeRunbook("work", "  step one on all { check `test -d \"$marks\"` }")
       #expect(try await site.reprise("run", "work").status == 0)
       let well = try await site.reprise("doctor")
-      #expect(well.text.contains(/libssh2 1\.\d+.* with OpenSSL 3/) && well.text.contains("SQLite 3."))
+      #expect(
+        well.text.contains(/libssh2 1\.\d+.* with OpenSSL 3/) && well.text.contains("SQLite 3."))
       #expect(well.text.contains("every chain intact"), "\(well.text) \(well.errorText)")
       let place = try site.shell("pwd -P").trimmingCharacters(in: .newlines)
       for name in ["runbooks", "state"] { #expect(well.text.contains(" in \(place)/\(name)")) }

@@ -12,7 +12,9 @@ struct FileScriptTests {
   private static let directory =
     Repository.endToEndTests + "/Fixtures/files"
 
-  @Test(arguments: ["service-account", "metadata", "cleanup", "large-upload", "tools", "plain"])
+  @Test(arguments: [
+    "service-account", "metadata", "cleanup", "large-upload", "tools", "plain", "lost-backups",
+  ])
   func everyCasePasses(_ name: String) async throws {
     let file = "\(Self.directory)/\(name).sh"
     let cases = try String(contentsOfFile: file, encoding: .utf8)

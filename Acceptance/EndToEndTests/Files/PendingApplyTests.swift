@@ -62,14 +62,14 @@ import Testing
 
   /// Either the write itself fails at first, or only its `apply`.
   @Test(arguments: ["test -e ../ready; echo new", "echo new"])
-  func aLostBackupFailsTheRollback(_ content: String) async throws {
+  func aLostBackupStopsTheRollback(_ content: String) async throws {
     let place = try place("write \"HERE/conf\" { content `\(content)` }")
     #expect(try await place.reprise("run", "work").status == 1)
     try place.write("ready", "")
     #expect(try await place.reprise("resume", "work").status == 0)
     #expect(try await place.shell("rm -r \"$XDG_STATE_HOME\"").status == 0)
     let undone = try await place.reprise("rollback", "work", "--yes")
-    #expect(undone.status == 1 && undone.text.contains("can't be restored"), "\(undone.text)")
+    #expect(undone.status == 75 && undone.text.contains("can't restore"), "\(undone.text)")
     #expect(try await place.shell("cat conf").text == "new\n")
   }
 

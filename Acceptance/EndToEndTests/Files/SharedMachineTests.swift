@@ -40,7 +40,7 @@ struct SharedMachineTests {
       #expect(!FileManager.default.fileExists(atPath: String(kept)))
       // Nobody may say that it was put back.
       let undone = try await site.reprise("rollback", "work")
-      #expect(undone.status == 1, "\(undone.text) \(undone.errorText)")
+      #expect(undone.status == 75, "\(undone.text) \(undone.errorText)")
       #expect(undone.text.contains("removed for good"), "\(undone.text)")
       #expect(site.mark("conf.d/app") == "new\n")
     }

@@ -40,14 +40,15 @@ struct StashTests {
     let place = try Workplace()
     let root = place.directory
     _ = try await place.shell("mkdir -p one/data two/data && touch one/data/a two/data/b")
-    try make(place, "\"\(root)/one/data/*\" \"\(root)/two/data/*\" apply `ls \(root)/two/data >\(root)/applied`")
+    try make(
+      place,
+      "\"\(root)/one/data/*\" \"\(root)/two/data/*\" apply `ls \(root)/two/data >\(root)/applied`")
     try #require(try await place.reprise("run", "aside").status == 0)
     _ = try await place.shell("find . -path '*/.reprise-stash/*' -name a -exec rm {} +")
     let refused = try await place.reprise("rollback", "aside")
-    let advice = try #require(refused.text.firstMatch(of: /touch \S+\/leave/)?.0, "\(refused.text)")
-    _ = try await place.shell(String(advice))
-    let resumed = try await place.reprise("resume", "aside")
-    #expect(resumed.text.contains("was left unchanged"), "\(resumed.text) \(resumed.errorText)")
+    #expect(refused.status == 75 && names(root + "/two/data") == [], "\(refused.text)")
+    let resumed = try await place.reprise("resume", "aside", "--rerun", "aside")
+    #expect(resumed.text.contains("can't restore"), "\(resumed.text) \(resumed.errorText)")
     #expect(names(root + "/one/data") == [] && names(root + "/two/data") == ["b"])
     #expect(try String(contentsOfFile: root + "/applied", encoding: .utf8) == "b\n")
     #expect(try await place.reprise("runs").text.contains("partly rolled back"))

@@ -1,12 +1,12 @@
 # Finds the versions of a written file that no step of the run has left. Changes nothing. Needs files.sh, inode.sh,
-# history.sh and write.sh before it.
+# history.sh and write.sh before it, and undo.sh.
 #
 # In:  reprise_idle   the periods in which the step's `apply`, or other steps that are being undone, may have changed
 #                     the file, each as FROM:TO in milliseconds ago; empty if there were none
 #      reprise_staying   those in which steps with `no rollback` ran
 #      reprise_foreign   for a retry: how many milliseconds ago the last attempt ended, if it ran as another user
 #
-# The entry points print what someone else has changed, and then exit with 1.
+# The entry points print which backups are gone and what someone else has changed, and then exit with 1.
 
 # shellcheck disable=SC2154,SC2034 # variables are shared with the other files
 
@@ -131,7 +131,25 @@ reprise_compare_record() {
   fi
 }
 
+# Reports the backups that a rollback of the task would lack.
+reprise_compare_backups() {
+  _is_comparing=yes _number=1
+  while reprise_find_record "$_number"; do
+    if [ -s "$_kept/before" ] && [ -s "$_kept/left" ]; then reprise_is_backup_gone || :; fi
+    _number=$((_number + 1))
+  done
+  reprise_find_kept "$reprise_path"
+  if [ -f "$_kept/path" ]; then
+    reprise_is_backup_gone || :
+  elif [ "$_number" -eq 1 ] && [ -n "${reprise_done-}" ] && [ ! -e "$_kept/nothing" ]; then
+    reprise_find_key "$reprise_key-0"
+    if [ -e "$_kept/nothing" ] || (reprise_walk "$reprise_path" && reprise_pin_target && reprise_find_beside) 2> /dev/null; then return 0; fi
+    reprise_report_no_record
+  fi
+}
+
 reprise_compare_file() {
+  reprise_compare_backups
   _number=1
   while reprise_find_record "$_number"; do
     reprise_compare_record
@@ -160,6 +178,7 @@ reprise_compare_spare() {
 reprise_compare_write() {
   reprise_read_clock
   reprise_compare_file
+  [ -z "${_has_loss-}" ] || exit 1
 }
 
 # Just before the task is undone.
@@ -197,14 +216,4 @@ reprise_compare_retry() {
   if [ "$_now" = 'no file' ] || reprise_was_before "$_kept" || reprise_is_left_by_run; then return 0; fi
   if reprise_is_of_run Y "$_file"; then return 0; fi
   reprise_report_change
-}
-
-# Runs a comparison, and fails only if that reports a change. Other problems are for the action to report.
-reprise_guard() {
-  set +e
-  _changes=$(set -e; "$@" 2> /dev/null)
-  set -e
-  [ -n "$_changes" ] || return 0
-  printf '%s\n' "$_changes"
-  exit 1
 }

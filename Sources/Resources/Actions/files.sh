@@ -9,7 +9,8 @@
 #   - Before a change it calls `reprise_owe PATH changed`. Otherwise `apply` does not run.
 #   - It keeps what it replaces, or calls `reprise_note_nothing`, so that a rollback knows what to restore.
 #   - It has a function that undoes it, also after it was interrupted halfway.
-#   - It has a function that exits with 1 if someone has changed its files since. A rollback asks that first.
+#   - It has a function that exits with 1 if someone has changed its files since, or removed their backups. A rollback
+#     asks that first.
 # If it has changed nothing, it ends with `reprise_exit_unchanged`.
 #
 # Variable names start with `_`, to avoid clashes with runbook code that runs in the same shell.
@@ -769,23 +770,27 @@ reprise_apply() {
   reprise_tidy_kept
 }
 
-# Reports that $1 can't be restored, for the reason $2, and exits. Returns instead if the operator has chosen
-# to leave it as it is.
-reprise_is_lost() {
-  reprise_find_kept "$1" make
-  reprise_report_loss "$@"
-}
-
-# The same, for the backup directory _kept.
+# Reports that $1 can't be restored, for the reason $2. A comparison prints that in the words that the engine looks for
+# (FileGuard.swift). A rollback exits, unless the operator has decided to go on without that backup (reprise_leave).
 reprise_report_loss() {
-  if [ -e "$_kept/leave" ]; then
-    echo "$1 was left unchanged: its backup no longer exists" >&2
-    # This may be a subshell, and the rollback goes on with its other files.
-    if [ -n "${reprise_partly-}" ]; then while read -r _word <&3; do :; done; fi
-    reprise_forget
+  if [ -n "${_is_comparing-}" ]; then
+    _has_loss=yes
+    printf '%s\n' "can't restore $1: $2"
     return 0
   fi
-  echo "$2: it can't be restored. To leave $1 unchanged and continue:  touch $_kept/leave" >&2
+  printf '%s\n' "can't restore $1: $2" >&2
+  [ -n "${reprise_leave-}" ] || exit 1
+  # This may be a subshell, and the rollback goes on with its other files.
+  if [ -n "${reprise_partly-}" ]; then while read -r _word <&3; do :; done; fi
+}
+
+# Runs a comparison, and fails only if that reports a change. Other problems are for the action to report.
+reprise_guard() {
+  set +e
+  _changes=$(set -e; "$@" 2> /dev/null)
+  set -e
+  [ -n "$_changes" ] || return 0
+  printf '%s\n' "$_changes"
   exit 1
 }
 

@@ -20,7 +20,6 @@
 #      undoing          a rollback has begun to rewrite the records that follow
 #      void             such a rollback did not find this change in the file; lines of its KEY-N and the former `before`
 #      purged           the old version was deleted by `stash --purge` or `gc`
-#      leave            created by the operator: if the file can't be restored, leave it as it is
 # KEY-0 has `nothing` and `left` if the task found the file as it should be. kept-files/RUN.log has a line
 # `KEY-N HOST PATH` for each record, in the order of the changes. Hosts may share the directory.
 #

@@ -361,6 +361,18 @@ reprise_sort_lot() {
   done < "$_kept/states"
 }
 
+# Takes the entries whose backups are gone out of _restore, and reports them.
+reprise_keep_restorable() {
+  _restore=
+  for _entry in "$@"; do
+    if reprise_any_exists "$_was/$_entry"; then
+      _restore=$_restore$_entry$_newline
+    else
+      reprise_report_missing "$_directory${_entry#.}"
+    fi
+  done
+}
+
 # Prints `changed PATH`, `removed PATH` or, if the run itself may have done that, `kept PATH`.
 reprise_report_entries() {
   for _entry in "$@"; do
@@ -377,8 +389,12 @@ reprise_report_entries() {
 reprise_report_intact() { for _entry in "$@"; do printf '%s\n' "kept $_directory${_entry#.}"; done; }
 
 reprise_compare_lot() {
-  if ! reprise_find_lot; then return 0; fi
+  if ! reprise_find_lot; then
+    reprise_report_no_record
+    return 0
+  fi
   reprise_sort_lot
+  if [ -z "${_is_retry-}" ]; then reprise_with "$_restore" reprise_keep_restorable; fi
   reprise_with "$_foreign" reprise_report_entries
   reprise_with "$_intact" reprise_report_intact
 }
@@ -397,11 +413,11 @@ reprise_keep_entries() {
 
 reprise_undo_lot() {
   if ! reprise_find_lot; then
-    if [ -n "$reprise_done" ]; then reprise_is_lost "$reprise_path" "this host has nothing any more of what stood there"; fi
+    reprise_report_no_record
     return 0
   fi
-  if reprise_is_backup_gone "$reprise_path"; then return 0; fi
   reprise_sort_lot
+  reprise_with "$_restore" reprise_keep_restorable
   reprise_require_same_directory "$_parent" "$_directory"
   reprise_with "$_foreign" reprise_keep_entries
   if [ -n "$_restore" ]; then

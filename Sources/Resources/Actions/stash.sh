@@ -4,6 +4,7 @@
 #      reprise_to       the destination, or empty: beside the pattern's directory
 #      reprise_mark     unique to the run and the step
 #      reprise_done     for a rollback: not empty if the step succeeded, so a stash or note must exist
+#      reprise_leave    for a rollback: not empty if the operator has decided to put back what is left of the stash
 #      reprise_idle     the periods in which this run was active after this step, each as FROM:TO in
 #                       milliseconds ago; TO is negative if the run is still active
 #      reprise_staying  those in which steps with `no rollback` ran on this host
@@ -485,21 +486,13 @@ reprise_foresee_one() {
 
 reprise_foresee_stash() { reprise_each reprise_place reprise_foresee_one; }
 
-reprise_unstash_one() {
-  reprise_open_stash
-  if [ -e "$shelf/$reprise_mark.purged" ]; then
-    reprise_is_lost "$line" "what was moved from $directory was removed for good (stash --purge)"
-    rm -f -- "$shelf/$reprise_mark.purged"
-    return
-  fi
-  if [ -e "$stash/$number.from.part" ]; then rm -f -- "$stash/$number.from.part"; fi
+# Reports what is gone of the pattern's stash.
+reprise_report_losses() {
   reprise_find_kept "$line"
-  if [ ! -e "$stash/$number.from" ]; then
-    reprise_remove "$stash/$number.from.for"
-    if [ -n "${reprise_done-}" ] && [ ! -e "$_kept/nothing" ] && ! reprise_is_undone; then
-      reprise_is_lost "$line" "$place has nothing any more of what was moved from $directory"
-    fi
-    return 0
+  if [ -e "$shelf/$reprise_mark.purged" ] && [ ! -e "$_kept/nothing" ]; then
+    reprise_report_loss "$line" "what was moved from $directory was removed for good (stash --purge)"
+  elif [ ! -e "$stash/$number.from" ] && [ -n "${reprise_done-}" ] && [ ! -e "$_kept/nothing" ] && ! reprise_is_undone; then
+    reprise_report_loss "$line" "$place has nothing any more of what was moved from $directory"
   fi
   for counted in "$stash/$number".*.count; do
     [ -e "$counted" ] || continue
@@ -512,10 +505,19 @@ reprise_unstash_one() {
     fi
     # A power cut may have left the file without its number.
     if [ "$found" -lt "${expected:-0}" ]; then
-      reprise_is_lost "$line" "of $expected entries only $found are left in $place/${lot##*/}"
+      reprise_report_loss "$line" "of $expected entries only $found are left in $place/${lot##*/}"
     fi
-    rm -f -- "$lot.total" "$counted"
   done
+}
+
+reprise_unstash_one() {
+  reprise_open_stash
+  reprise_report_losses
+  reprise_remove "$stash/$number.from.part" "$stash/$number".*.count "$stash/$number".*.total
+  if [ ! -e "$stash/$number.from" ]; then
+    reprise_remove "$stash/$number.from.for"
+    return 0
+  fi
   # An exposed stash is known to be of this directory. Any other says where it came from: a link may have changed.
   if [ "$stash" = "$place" ]; then directory=$(cat -- "$stash/$number.from"); fi
   reprise_open_origin "$directory"
@@ -553,6 +555,7 @@ reprise_forget_one() {
   reprise_pin 8 "${place%/*}"
   shelf=$_pinned
   rmdir -- "$shelf/$reprise_mark" 2> /dev/null || :
+  reprise_remove "$shelf/$reprise_mark.purged"
   reprise_tidy
   reprise_find_kept "$line"
   reprise_forget
@@ -636,11 +639,33 @@ reprise_holds_staying() {
   )
 }
 
+# Whether the directory above the pattern's has been moved away since. A later step may have done that, and then its
+# rollback brings the stash back.
+reprise_is_moved_along() {
+  [ -d "${directory%/*}/" ] || return 0
+  reprise_find_kept "$line"
+  reprise_read_time Y "$_kept/begun" && stashed=$_at && reprise_read_time W "${directory%/*}/" && [ "$_at" -gt "$stashed" ]
+}
+
+reprise_compare_stock() {
+  _is_comparing=yes stash=$place shelf=${place%/*}
+  if [ -z "${_is_due-}" ] && [ ! -d "$shelf" ] && reprise_is_moved_along; then return 0; fi
+  reprise_report_losses
+}
+
 reprise_compare_stash() {
   reprise_read_clock
   changed=0
+  reprise_each reprise_locate reprise_compare_stock
   reprise_each reprise_locate reprise_compare_one
+  if [ -n "${_has_loss-}" ]; then exit 1; fi
   exit "$changed"
+}
+
+# Just before the task is undone.
+reprise_recheck_stash() {
+  _is_due=yes
+  reprise_guard reprise_each reprise_locate reprise_compare_stock
 }
 
 # Removes the default stash directory if it is empty. A directory named by `to` belongs to the operator.

@@ -141,6 +141,9 @@ reprise_each_entry() {
         case $_kind in
           [lw]) reprise_key=$reprise_key-$_kind${reprise_path%% *} reprise_path=${reprise_path#* } ;;
         esac
+        # A file is listed before its `write`, which may have been refused. After a rollback that stopped halfway, an
+        # entry without a record is one that is already restored.
+        if [ "$_kind" = w ] || [ -n "$_is_halfway" ]; then reprise_done=; fi
         "$1" "$_kind"
       ) < /dev/null
     done
@@ -155,19 +158,36 @@ reprise_compare_entry() {
 
 # Compares the files that have their own record with the function $1.
 reprise_compare_entries() {
-  _comparison=$1
+  _comparison=$1 _is_comparing=yes
   reprise_read_clock
-  reprise_find_key "$reprise_key-tree"
-  if [ -f "$_kept/begun" ]; then reprise_each_entry reprise_compare_entry; fi
-  reprise_find_kept "$reprise_path"
-  if [ -f "$_kept/begun" ]; then reprise_each_entry reprise_compare_entry; fi
+  reprise_each_list reprise_each_entry reprise_compare_entry
 }
 
-# Only the last lot that has changed an entry says what its state should be.
+# Runs the command for the upload's file `begun`, and for that of version 1.1, with its directory in _kept.
+reprise_each_list() {
+  _has_list=
+  reprise_find_key "$reprise_key-tree"
+  reprise_use_list "$@"
+  reprise_find_kept "$reprise_path"
+  reprise_use_list "$@"
+  if [ -z "$_has_list" ]; then reprise_report_no_record; fi
+}
+
+reprise_use_list() {
+  [ -f "$_kept/begun" ] || return 0
+  _has_list=yes _is_halfway=
+  if [ -e "$_kept/undoing" ]; then _is_halfway=yes; fi
+  "$@"
+}
+
+# Only the last lot that has changed an entry says what its state should be. Lost backups come first, since a long
+# answer is cut.
 reprise_compare_latest() {
   reprise_compare_entries "$1" | LC_ALL=C awk '
-    /^\// { if (!told[$0]++) print; next }
-    { path = substr($0, length($1) + 2); if (!seen[path]++ && $1 != "kept") print path, "was", $1 }'
+    /^can.t restore / { if (!told[$0]++) print; next }
+    /^\// { if (!told[$0]++) changes[++count] = $0; next }
+    { path = substr($0, length($1) + 2); if (!seen[path]++ && $1 != "kept") changes[++count] = path " was " $1 }
+    END { for (n = 1; n <= count; n++) print changes[n] }'
 }
 
 reprise_compare_tree() { reprise_guard reprise_compare_latest reprise_compare_file; }
@@ -181,11 +201,7 @@ reprise_undo_entry() {
   case $1 in
     l) reprise_undo_lot ;;
     f) reprise_undo_unlogged ;;
-    w)
-      # It is listed before its `write`, which may have been refused.
-      reprise_done=
-      reprise_undo_write
-      ;;
+    w) reprise_undo_write ;;
     d)
       reprise_locate "$reprise_path"
       [ ! -d "$_file" ] || rmdir -- "$_file" 2> /dev/null || echo "kept $_real: it is not empty, or in use"
@@ -198,27 +214,13 @@ reprise_undo_entry() {
 }
 
 reprise_undo_entries() {
-  [ -f "$_kept/begun" ] || return 0
-  _undone=yes
-  # After a rollback that stopped halfway, an entry without a record is one that is already restored.
-  if [ -e "$_kept/undoing" ]; then reprise_done=; fi
   : > "$_kept/undoing"
   if [ -s "$_kept/begun" ]; then reprise_owe "$reprise_path" changed; fi
-  (
-    _undone=
-    reprise_each_entry reprise_undo_entry
-  )
+  reprise_each_entry reprise_undo_entry
   reprise_forget
 }
 
 reprise_undo_tree() {
-  _undone=
-  reprise_find_key "$reprise_key-tree"
-  reprise_undo_entries
-  reprise_find_kept "$reprise_path"
-  reprise_undo_entries
-  if [ -z "$_undone" ] && [ -n "$reprise_done" ] && ! reprise_is_undone; then
-    reprise_is_lost "$reprise_path" "the list of uploaded files is gone from this host"
-  fi
+  reprise_each_list reprise_undo_entries
   reprise_undo_parents
 }

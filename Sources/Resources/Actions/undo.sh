@@ -2,6 +2,7 @@
 # write.sh, edit.sh and compare.sh before it.
 #
 # In:  reprise_done   not empty if the step succeeded, so a record or a note must exist
+#      reprise_leave  not empty if the operator has decided to leave the files whose backups are gone
 #
 # The file's history continues as if the task had not run: later line edits are repeated on the version that the task
 # replaced, and their records get the versions that they would have found. The task's own record goes last, so an
@@ -122,19 +123,38 @@ reprise_rewind() {
   if [ -n "$_cover" ]; then reprise_move_change "${_kept%/*}/$_cover"; fi
 }
 
-# Fails if the old version in _kept is there. Otherwise exits, unless the operator has chosen to leave the file.
+# Whether undoing the record _kept needs an old version that is gone. If so, reports that.
 reprise_is_backup_gone() {
+  [ -e "$_kept/purged" ] || [ -e "$_kept/had" ] || return 1
+  _path=$(cat -- "$_kept/path")
+  if reprise_any_exists "$_kept/was/${_path##*/}"; then return 1; fi
+  # Somebody may have put the old version back by hand.
+  if (reprise_written && reprise_trace && [ -z "$_later$_cover" ] && reprise_has_line "$_kept/before" "$_now") 2> /dev/null; then
+    return 1
+  fi
+  reprise_report_missing "$_path"
+}
+
+# Reports that the record _kept lacks the old version of $1.
+reprise_report_missing() {
   if [ -e "$_kept/purged" ]; then
     reprise_report_loss "$1" "the old file was removed for good (stash --purge, gc)"
-  elif [ -e "$_kept/had" ] && [ -z "$(ls -A -- "$_kept/was" 2> /dev/null)" ]; then
-    reprise_report_loss "$1" "somebody has removed the old file from $_kept"
   else
-    return 1
+    reprise_report_loss "$1" "somebody has removed the old file from $_kept"
   fi
 }
 
+# Reports that the task has no record on this host, if it must have one.
+reprise_report_no_record() {
+  if [ -z "${reprise_done-}" ] || reprise_is_undone; then return 0; fi
+  reprise_report_loss "$reprise_path" "this host has nothing any more of what stood there"
+}
+
 reprise_undo_record() {
-  if reprise_is_backup_gone "$reprise_path"; then return 0; fi
+  if reprise_is_backup_gone; then
+    reprise_forget
+    return 0
+  fi
   reprise_written
   reprise_require_same_directory "$_parent" "$_directory"
   reprise_no_directory
@@ -223,19 +243,24 @@ reprise_undo_unlogged() {
   elif [ -n "${_undone-}" ]; then
     return 0
   elif [ -n "${reprise_done-}" ] && ! reprise_is_undone; then
-    reprise_is_lost "$reprise_path" "this host has nothing any more of what stood there"
+    reprise_report_no_record
   else
     echo "$reprise_path was not changed"
   fi
 }
 
-# Moves an old file that lies beside the new one into a record: a replaced container's spare copy, or a backup of the
-# first version.
-reprise_adopt_beside() {
+# Sets _beside to an old file that lies beside the new one: a replaced container's spare copy, or a backup of the first
+# version. Fails if there is none.
+reprise_find_beside() {
   reprise_name_spare
   _beside=$_parent/$_spare_name
   reprise_any_exists "$_beside" "$_beside.absent" || _beside=$_file.$reprise_mark
-  reprise_any_exists "$_beside" "$_beside.absent" || return 0
+  reprise_any_exists "$_beside" "$_beside.absent"
+}
+
+# Moves such a file into a record.
+reprise_adopt_beside() {
+  reprise_find_beside || return 0
   reprise_find_kept "$reprise_path" make
   rm -rf -- "$_kept/was"
   if [ -e "$_beside" ]; then

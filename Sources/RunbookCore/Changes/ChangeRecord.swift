@@ -86,6 +86,8 @@ struct ChangeLog: Codable, Hashable, Sendable {
   var unreadable: [AttemptKey: String] = [:]
   /// The run's values of the task's outputs may be those of an older attempt, another `on any` host or another alternative.
   var sharesOutputs: Bool = false
+  /// A command has removed a backup that the rollback needs, or the host has said that one is missing.
+  var isBackupGone: Bool = false
 
   var hasRecords: Bool { pinned != nil || !earlier.isEmpty || sharesOutputs }
 

@@ -9,6 +9,8 @@ package struct Remainder: Codable, Hashable, Sendable {
     case lacksOutput(String, attempt: Int)
     /// Someone has changed the task's files since, and an operator has chosen to leave them.
     case keptAsChanged
+    /// A backup of the task's files is gone, and an operator has chosen to leave them.
+    case keptWithoutBackup
     /// The files are restored, but the `apply` with this first line no longer follows the step.
     case notApplied(String)
     /// An operator has accepted the rollback in doubt, and nobody knows if the `apply` with this first line ran.
@@ -27,7 +29,9 @@ package struct Remainder: Codable, Hashable, Sendable {
   package var attempt: AttemptKey? {
     switch cause {
     case .admitted(let key), .failedToo(let key): key
-    case .lacksOutput, .keptAsChanged, .notApplied, .perhapsNotApplied, .beforeRewind: nil
+    case .lacksOutput, .keptAsChanged, .keptWithoutBackup, .notApplied, .perhapsNotApplied,
+      .beforeRewind:
+      nil
     }
   }
 
@@ -45,6 +49,7 @@ package struct Remainder: Codable, Hashable, Sendable {
   static func causes(of id: TaskID, endingAs outcome: TaskOutcome, in state: RunState) -> [Cause] {
     guard outcome.isGood, let task = state.tasks[id] else { return [] }
     var causes: [Cause] = task.undo == .inDoubt(.changed) ? [.keptAsChanged] : []
+    if task.undo == .inDoubt(.backupLost) { causes = [.keptWithoutBackup] }
     if case .accepted = outcome, causes.isEmpty, task.undo != .inDoubt(.valueLost),
       let apply = state.step(of: id, .rollback)?.apply
     {
@@ -55,7 +60,7 @@ package struct Remainder: Codable, Hashable, Sendable {
     }
     guard task.changeLog.hasRecords else { return causes }
     let plan = UndoPlan(of: id, in: state)
-    if task.undo != .inDoubt(.changed), let step = state.index.step(id.step),
+    if task.doubt?.isOfComparison != true, let step = state.index.step(id.step),
       let record = plan.passes.first?.record
     {
       causes += record.lostApplies(of: step, in: state).map(Cause.notApplied)

@@ -15,6 +15,9 @@ package enum Event: Hashable, Sendable {
   case runEnded(RunOutcome, without: [String] = [])
   /// The run, which had reached a final outcome, was copied to another state. Only that copy may roll it back.
   case runCopied(to: String)
+  /// A clean-up has removed backups that these tasks' rollbacks need. It repeats the `without` of `runEnded`, because a
+  /// summary reads only the last events.
+  case backupsRemoved([TaskID], without: [String] = [])
   /// A stored event of a kind that is no longer written, with its fields. It has the effect of the events in `meaning`.
   indirect case retired(fields: [String: String], meaning: [Event])
   /// An operator asked the owner to detach. `ownerLeft` follows in the same commit.
@@ -399,6 +402,8 @@ package enum Doubt: String, Codable, Hashable, Sendable {
   case unreachable
   /// Found before a rollback: someone has changed the files that the task left.
   case changed
+  /// Found before a rollback: a backup of the task's files is gone.
+  case backupLost
   /// Found before a further attempt: someone has changed the files that it would replace.
   case edited
   /// Found before a rollback: it reads an output whose original value is not known, or is a `MixedRollback`.
@@ -412,7 +417,10 @@ package enum Doubt: String, Codable, Hashable, Sendable {
 
   /// The action has ended, but nobody knows how far it got.
   var isInterruption: Bool {
-    [.rebooted, .rebootedBeforeClaim, .directoryReplaced, .wrapperDied, .claimTorn, .outputLost, .cancelled].contains(self)
+    [
+      .rebooted, .rebootedBeforeClaim, .directoryReplaced, .wrapperDied, .claimTorn, .outputLost,
+      .cancelled,
+    ].contains(self)
   }
 
   /// The action may still be running. It is not restarted, and the next owner asks the host again before

@@ -15,3 +15,20 @@ extension ProbeAnswer {
       separator: "; ")
   }
 }
+
+extension Doubt {
+  /// What a comparison has found; nil if nothing. `reprise_report_loss` prints these words.
+  package init?(comparison answers: [ProbeAnswer]) {
+    let found: [ProbeAnswer] = answers.filter { $0.answer == .doesNotHold }
+    if found.isEmpty { return nil }
+    let lines = found.flatMap { $0.text.split(separator: 10) }
+    self = lines.contains { $0.starts(with: "can't restore ".utf8) } ? .backupLost : .changed
+  }
+
+  /// The comparison before a rollback raises it, and each new owner compares again.
+  package var isOfComparison: Bool { self == .changed || self == .backupLost }
+}
+
+extension TaskState {
+  package var isBackupGone: Bool { changeLog.isBackupGone }
+}

@@ -188,12 +188,13 @@ enum RollbackScheduler {
   }
 
   /// Before anything is undone, asks about the actions that did not succeed, and checks for all file actions whether
-  /// someone has changed their files since.
+  /// their files have changed or their backups are gone.
   private static func compare(_ ids: [TaskID], _ pass: inout SchedulingPass) -> Advancement {
     var progress = Advancement.ended
     for id in ids {
       if TaskRollback.asksForReason(id, &pass) { progress = .active }
-      guard let task = pass.state.tasks[id], task.undo == .none || task.undo == .inDoubt(.changed),
+      guard let task = pass.state.tasks[id],
+        task.undo == .none || task.doubt?.isOfComparison == true,
         task.changeLog.hasRecords
           ? UndoPlan(of: id, in: pass.state).passes.first?.step.rollback == .byAction
           : pass.state.index.part(of: id.step, { $0.rollback == .byAction }) == true

@@ -80,7 +80,7 @@ enum TaskRollback {
       if let failure = FileGuard.failure(of: task.undoAnswers, step) {
         return pass.endRollback(id, .failed(failure))
       }
-      pass.record(.doubtRaised(id, .changed))
+      pass.record(.doubtRaised(id, Doubt(comparison: task.undoAnswers) ?? .changed))
       return .active
     case .polling(let since, let first):
       // A later check without a `within` of its own shares that of the one that was waited for first.

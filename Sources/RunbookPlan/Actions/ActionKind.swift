@@ -121,10 +121,10 @@ package struct BuiltInRollback: Sendable {
   }
 
   package var undo: ActionProgram
-  /// Exits with 1 and names the files that are no longer as the action left them.
+  /// Exits with 1 and names the files that are no longer as the action left them, or whose backups are gone.
   package var compare: ActionProgram
   package var ownChanges: OwnChanges
-  /// Like `compare`, but runs just before `undo`, when the later steps are undone.
+  /// Like `compare`, but runs just before `undo`, when the later steps are undone. A `stash` looks only for its backups.
   package var recheck: ActionProgram?
   /// Lists what the action keeps outside the host's common backup directory.
   package var list: ActionProgram?

@@ -30,8 +30,9 @@ struct StashAction: ActionKind {
   var rollback: BuiltInRollback? {
     BuiltInRollback(
       undo: call("reprise_unstash"), compare: call("reprise_compare_stash"),
-      ownChanges: .whileRunIsActive, list: call("reprise_list_stash"),
-      purge: call("reprise_purge_stash"), survives: call("reprise_stash_survives"))
+      ownChanges: .whileRunIsActive, recheck: call("reprise_recheck_stash"),
+      list: call("reprise_list_stash"), purge: call("reprise_purge_stash"),
+      survives: call("reprise_stash_survives"))
   }
   var recovery: RecoveryRule { .undoableAtAnyPoint }
 

@@ -10,11 +10,12 @@ package struct DoubtText {
 
   package var lines: [Line] {
     state.openDoubts.flatMap { open in
-      ([.changed, .edited].contains(open.doubt) ? changed(open.tasks) : block(open.tasks, open.doubt)) + decisions(open)
+      ([.changed, .backupLost, .edited].contains(open.doubt)
+        ? changed(open.tasks) : block(open.tasks, open.doubt)) + decisions(open)
     }
   }
 
-  /// Tasks whose results were changed by someone else.
+  /// Tasks whose results were changed by someone else, or whose backups are gone.
   private func changed(_ ids: [TaskID]) -> [Line] {
     var lines: [Line] = []
     for id in ids {
@@ -59,7 +60,8 @@ package struct DoubtText {
         + Detail.code.lines(RollbackCode(of: id, in: state).lines)
     }
     head.append(": unknown whether it completed")
-    return [head] + known(task, doubt) + Detail.check.lines(evidence(task, step, isRollback: isRollback))
+    return [head] + known(task, doubt)
+      + Detail.check.lines(evidence(task, step, isRollback: isRollback))
   }
 
   private func lostValues(_ id: TaskID) -> [Line] {
@@ -86,6 +88,9 @@ package struct DoubtText {
     if open.doubt == .changed {
       rerun = "restore the original and keep a copy of the current version"
       accept = "leave it as it is now, and undo the rest"
+    } else if open.doubt == .backupLost {
+      rerun = "put back what is left of the backup, and undo the rest"
+      accept = "leave these files as they are, and undo the rest"
     } else if open.doubt == .edited {
       rerun = "replace it, and keep a copy of the current version"
       accept = "leave it as it is now, and continue"
@@ -94,11 +99,14 @@ package struct DoubtText {
       let own = state.index.step(id.step)?.outputsInRollback ?? []
       rerun =
         absent.contains { own.contains($0.name) }
-        ? "run it without that value" : "run it with the \(absent.isEmpty ? "current" : "default") value"
+        ? "run it without that value"
+        : "run it with the \(absent.isEmpty ? "current" : "default") value"
       if MixedRollback(of: id, in: state) != nil { rerun = "run it anyway" }
       accept = "you have undone it yourself"
     } else if open.doubt == .actionUnfinished {
-      (rerun, accept) = ("run that code", "there is nothing to undo, or you have undone it yourself")
+      (rerun, accept) = (
+        "run that code", "there is nothing to undo, or you have undone it yourself"
+      )
     } else if open.doubt == .unlessHolds {
       rerun = "start it again, although `unless` holds"
     } else if case .inDoubt? = state.tasks[id]?.undo {
@@ -110,7 +118,11 @@ package struct DoubtText {
     return switch choice {
     case .rerun: rerun
     case .accept: accept
-    case .skipRollback where open.doubt == .actionUnfinished: "leave this step as it is, and undo the rest"
+    case .close: "undo nothing more, and end the run"
+    case .resume where open.doubt == .backupLost:
+      "look again, after you have put the files or their backups back"
+    case .skipRollback where open.doubt == .actionUnfinished:
+      "leave this step as it is, and undo the rest"
     case .skipRollback: "leave its change in place"
     default: "check again once it is reachable (recommended)"
     }
@@ -134,7 +146,8 @@ package struct DoubtText {
     let checks = isRollback ? step.rollbackChecks : step.checks
     if checks.isEmpty { return isRollback ? [] : ["the step has no check"] }
     return (isRollback ? task.undoAnswers : task.lastAnswers)
-      .filter { $0.stage == .check && $0.index < checks.count }.sorted { $0.index < $1.index }.map { answer in
+      .filter { $0.stage == .check && $0.index < checks.count }.sorted { $0.index < $1.index }.map {
+        answer in
         let verdict =
           switch answer.answer {
           case .holds: "passes, but can't show that it finished"

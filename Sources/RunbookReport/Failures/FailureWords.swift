@@ -56,7 +56,9 @@ package enum FailureWords {
     case .unreachable: return "\(place) can't be reached, and the action may still be running there"
     case .valueLost: return "its rollback needs a value that is lost or was corrected"
     case .unlessHolds: return "it was cut off, and may itself have made `unless` true"
-    case .actionUnfinished: return "its action did not succeed, so its rollback may destroy what was there before"
+    case .actionUnfinished:
+      return "its action did not succeed, so its rollback may destroy what was there before"
+    case .backupLost: return "its backup is gone"
     case .changed, .edited: return "its files have been modified since"
     }
   }
@@ -124,7 +126,9 @@ extension Failure {
     case .require(let index): (.require, index)
     case .unlessCannotTell(let index): (.unless, index)
     case .check(let index): (.check, index)
-    case .action, .output, .notStarted, .download, .group, .unreachable, .cancelled, .unanswered, .unfinished: nil
+    case .action, .output, .notStarted, .download, .group, .unreachable, .cancelled, .unanswered,
+      .unfinished:
+      nil
     }
   }
 }

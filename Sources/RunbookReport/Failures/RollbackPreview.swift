@@ -4,7 +4,7 @@ import RunbookCore
 package struct RollbackPreview: Hashable, Sendable {
   package enum Verdict: String, Hashable, Sendable {
     case wouldUndo
-    /// The step says `no rollback`.
+    /// The step says `no rollback`, or what its rollback needs is gone.
     case cannotUndo
     /// The rollback stops at this step.
     case pointOfNoReturn
@@ -12,7 +12,7 @@ package struct RollbackPreview: Hashable, Sendable {
     case protected
     /// An operator has skipped its rollback, or left its host behind.
     case skipped
-    /// The rollback would stop for an operator's decision, unless a check settles the doubt.
+    /// The rollback would stop for an operator's decision.
     case inDoubt
   }
 
@@ -24,6 +24,8 @@ package struct RollbackPreview: Hashable, Sendable {
     package var name: String
     /// How the tasks would be undone, or why not.
     package var detail: String
+    /// For a rollback that waits because its action did not succeed: the code that a person would let run.
+    package var code: [String] = []
   }
 
   /// A task as `rollback --dry-run --json` and the API describe it.
@@ -34,12 +36,17 @@ package struct RollbackPreview: Hashable, Sendable {
     let batch: [Int]?
     let verdict: String
     let detail: String
+    let code: String?
   }
 
   /// Entries that would be undone are in the order of the rollback.
   package private(set) var entries: [Entry] = []
   /// The temporary changes that it would make again, and then take back.
   private var reinstated: [String] = []
+
+  package static let lostBackup: Phrase = Phrase(
+    english: "its backup is gone, so the rollback first stops for a decision",
+    french: "sa sauvegarde a disparu : le retour arrière s'arrête d'abord pour une décision")
 
   package init(_ state: RunState) {
     let tasks = Dictionary(grouping: state.tasks.values, by: \.id.step)
@@ -57,7 +64,7 @@ package struct RollbackPreview: Hashable, Sendable {
         if let by = task.rollbackSkippedBy, skipped.contains(task.id) {
           add(.skipped, [task.id], "skipped by \(by)", state)
         }
-        if let doubt = task.doubt,
+        if let doubt = task.doubt, doubt != .backupLost, doubt != .actionUnfinished,
           task.undo != .none || step.rollbackText == nil && !step.isSafeToRepeat
             || doubt.mayBeRunning
         {
@@ -90,6 +97,9 @@ package struct RollbackPreview: Hashable, Sendable {
         .skipped, pending.filter { state.isLeftBehind($0) },
         "its host is left behind", state)
       pending.removeAll { state.isLeftBehind($0) }
+      let lost: [TaskID] = pending.filter { state.tasks[$0]?.isBackupGone == true }
+      add(.cannotUndo, lost, Self.lostBackup.english, state)
+      pending.removeAll(where: Set(lost).contains)
       guard let step = pending.first.flatMap({ state.index.step($0.step) }) else { continue }
       var how = "revert " + (step.action?.line ?? step.name)
       if case .code(let code, _) = step.rollback { how = "`\(code.firstLine)`" }
@@ -106,6 +116,14 @@ package struct RollbackPreview: Hashable, Sendable {
       add(
         .inDoubt, mixed.map(\.0).filter { state.tasks[$0]?.doubt == nil }, mixed.first?.1 ?? "",
         state)
+      let waiting: [(id: TaskID, code: [String])] = pending.filter(state.rollbackLacksReason).map {
+        ($0, RollbackCode(of: $0, in: state).lines)
+      }
+      for alike in ReportPage.grouped(waiting, by: \.code) {
+        add(
+          .inDoubt, alike.map(\.id), FailureWords.of(.actionUnfinished, host: nil), state,
+          code: alike[0].code)
+      }
       add(.wouldUndo, pending, how, state)
     }
     let again = state.reinstatements(
@@ -133,9 +151,12 @@ package struct RollbackPreview: Hashable, Sendable {
       + section("This rollback cannot undo:", .cannotUndo, .skipped, .protected)
   }
 
+  /// The tasks at which the rollback would wait for a person.
+  package var decisions: [Line] { section("In doubt, to be decided first:", .inDoubt) }
+
   package var lines: [Line] {
     let undone = section("It would undo, in this order:", .wouldUndo)
-    return warning + section("In doubt, to be decided first:", .inDoubt)
+    return warning + decisions
       + (undone.isEmpty ? [Line("There is nothing to undo.")] : undone)
       + (reinstated.isEmpty
         ? []
@@ -151,12 +172,12 @@ package struct RollbackPreview: Hashable, Sendable {
     let chosen = entries.filter { verdicts.contains($0.verdict) }
     guard let width = chosen.map({ Printable.width($0.name) }).max() else { return [] }
     return [Line(heading)]
-      + chosen.map { entry in
+      + chosen.flatMap { entry -> [Line] in
         var line = Line("    ")
         line.append(entry.name, .strong)
         line.pad(to: 4 + width)
         line.append("  " + entry.detail)
-        return line
+        return [line] + entry.code.map { Line("        " + $0) }
       }
   }
 
@@ -166,17 +187,19 @@ package struct RollbackPreview: Hashable, Sendable {
       entry.tasks.map {
         Record(
           run: run, step: $0.step, host: $0.host, batch: $0.batch.unlessEmpty,
-          verdict: entry.verdict.rawValue, detail: entry.detail)
+          verdict: entry.verdict.rawValue, detail: entry.detail,
+          code: entry.code.unlessEmpty?.joined(separator: "\n"))
       }
     }
   }
 
   private mutating func add(
-    _ verdict: Verdict, _ ids: [TaskID], _ detail: String, _ state: RunState
+    _ verdict: Verdict, _ ids: [TaskID], _ detail: String, _ state: RunState, code: [String] = []
   ) {
     guard let step = ids.first?.step else { return }
     let ids = ids.count > 1 ? state.inInventoryOrder(ids, by: \.host) : ids
     entries.append(
-      Entry(verdict: verdict, tasks: ids, name: step + state.place(ids), detail: detail))
+      Entry(verdict: verdict, tasks: ids, name: step + state.place(ids), detail: detail, code: code)
+    )
   }
 }

@@ -211,11 +211,11 @@ struct OpenDoubt {
 }
 
 extension RunState {
-  /// Each task by itself; then, by step, the rollbacks that lack a reason to run; and last all the tasks whose files
-  /// someone else has changed.
+  /// First the tasks whose backups are gone; each other task by itself; then, by step, the rollbacks that lack a reason
+  /// to run; and last all the tasks whose files someone else has changed.
   var openDoubts: [OpenDoubt] {
     let all = doubts.sorted { $0.task.description < $1.task.description }
-    let single = all.filter { $0.doubt != .changed && $0.doubt != .actionUnfinished }.map {
+    let single = all.filter { !$0.doubt.isOfComparison && $0.doubt != .actionUnfinished }.map {
       id, doubt in
       let name = [commandName(of: id)]
       // If the action may still be running, ask the host again instead of starting a second copy.
@@ -234,12 +234,17 @@ extension RunState {
         doubt: .actionUnfinished, tasks: ids,
         choices: [.skipRollback(names), .rerun(names), .accept(names)])
     }
-    let changed = all.filter { $0.doubt == .changed }.map(\.task)
-    if changed.isEmpty { return single + unfinished }
-    let names = Set(changed.map { commandName(of: TaskID($0.step)) }).sorted()
-    return single + unfinished + [
-      OpenDoubt(doubt: .changed, tasks: changed, choices: [.rerun(names), .accept(names)])
-    ]
+    func together(_ doubt: Doubt, _ choices: ([TaskID], [String]) -> [NextCommand]) -> [OpenDoubt] {
+      let ids: [TaskID] = all.filter { $0.doubt == doubt }.map(\.task)
+      let names: [String] = commandNames(of: ids) { $0.doubt != nil }.sorted()
+      return ids.isEmpty ? [] : [OpenDoubt(doubt: doubt, tasks: ids, choices: choices(ids, names))]
+    }
+    let lost: [OpenDoubt] = together(.backupLost) { ids, names in
+      // Of a single file, nothing can be left.
+      let mayBePartial: Bool = ids.contains { step(of: $0, .rollback)?.action?.file == nil }
+      return [.close, .resume, .accept(names)] + (mayBePartial ? [.rerun(names)] : [])
+    }
+    return lost + single + unfinished + together(.changed) { [.rerun($1), .accept($1)] }
   }
 
   /// The names of these tasks in a command. A step's name stands for them unless it would also select other tasks.

@@ -101,6 +101,10 @@ package struct StillChanged: Sendable {
       return Phrase(
         english: "its files were modified later, so they were not restored",
         french: "ses fichiers avaient changé depuis, et ont été laissés tels quels")
+    case .keptWithoutBackup:
+      return Phrase(
+        english: "its backup was gone, so its files were not restored",
+        french: "sa sauvegarde avait disparu, et ses fichiers n'ont pas été restaurés")
     case .notApplied(let code):
       return Phrase(
         english: "its files are restored but not loaded: the step no longer triggers `\(code)`",

@@ -32,7 +32,10 @@ package struct CorrectionText {
       name(of: $0.path) + state.place([TaskID($0.path, batch: $0.batch)])
     }
     let again = plan.repeated.filter { !rewinding.kept.contains($0) && !state.isLeftBehind($0) }
-    let undone = plan.undone.filter { !state.isLeftBehind($0) }
+    let reached: [TaskID] = plan.undone.filter { !state.isLeftBehind($0) }
+    let undone: [TaskID] = reached.filter { state.tasks[$0]?.isBackupGone != true }
+    let lost: [String] = names(reached.filter { state.tasks[$0]?.isBackupGone == true })
+      .map { "\($0): \(RollbackPreview.lostBackup.english)" }
     if offer.isAutomatic {
       let repeats = again.isEmpty ? "" : ", and repeats " + Words.list(names(again), most: 8)
       return [
@@ -49,7 +52,7 @@ package struct CorrectionText {
     let mixed = undone.compactMap { MixedRollback(of: $0, in: state) }.withoutRepeats
     let old = undone.map(\.step).withoutRepeats.filter(rewinding.oldRollbacks.contains)
     return [Line("A rewind goes back to \(Words.list(starts)):")]
-      + rows("can't undo", stays, .attention)
+      + rows("can't undo", lost + stays, .attention)
       + rows("asks first", mixed.map(\.text), .attention)
       + rows(
         "old code", old.map { "\($0) is undone with its old rollback, not the edited one" },

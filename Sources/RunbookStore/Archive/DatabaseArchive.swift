@@ -25,8 +25,8 @@ private struct DatabaseArchive: RunArchive {
   func move(_ run: RunSummary) async throws(JournalError) -> ArchiveObstacle? {
     let (here, there): (any Ownership, any Ownership)
     do throws(JournalError) {
-      there = try await own(run.id, in: target)
-      here = try await own(run.id, in: source)
+      there = try await target.own(run.id)
+      here = try await source.own(run.id)
     } catch {
       if case .owned = error { return .owned }
       throw error
@@ -52,14 +52,6 @@ private struct DatabaseArchive: RunArchive {
     try await ArchivedRuns.addAll(of: target, in: directory, to: source)
   }
 
-  private func own(
-    _ run: String, in store: DatabaseStore
-  ) async throws(JournalError) -> any Ownership {
-    try await store.thread.run { () throws(JournalError) in
-      try store.backend.own(run, isNew: false)
-    }
-  }
-
   private func move(
     _ run: RunSummary, as owner: any Ownership
   ) async throws(JournalError) -> ArchiveObstacle? {
@@ -77,7 +69,8 @@ private struct DatabaseArchive: RunArchive {
         }
       }
       try await source.copyRows(id, to: target, directory) { () async throws(JournalError) in
-        if left == nil { try await markAsCopied(run, as: owner) }
+        // If the move is interrupted while the run is in both places, only the archive's copy can be rolled back.
+        try await source.append(.runCopied(to: directory), to: run, as: owner)
       }
     }
     // The archive may have more events: the run can be rolled back there.
@@ -113,21 +106,6 @@ private struct DatabaseArchive: RunArchive {
     guard try await has(source, run, event: archived.events, archived.hash) else { return false }
     if archived.isLeft || archived.events < count { return true }
     return try await target.verify(run) != .intact(events: count, head: hash)
-  }
-
-  /// If the move is interrupted while the run is in both places, only the archive's copy can be rolled back.
-  private func markAsCopied(_ run: RunSummary, as owner: any Ownership) async throws(JournalError) {
-    let entry = JournalEntry(Fact(time: run.lastEvent, event: .runCopied(to: directory)))
-    try await source.write { db in
-      let number = try RunRows(of: run.id, db).number
-      // A transaction is retried if its acknowledgement was lost.
-      guard let head = try RunRows.head(number, db), head.events == run.eventCount else { return }
-      var chain = ChainWriter(
-        run: run.id, epoch: head.epoch,
-        head: ChainHead(number: number, sequence: head.events, hash: head.hash), beginning: nil)
-      chain.isFirst = false
-      _ = try chain.batch([entry]).insert(db, as: owner)
-    }
   }
 
   private func has(

@@ -18,9 +18,9 @@ struct GcCommand: Command {
       of completed and rolled-back runs. Directories of resumable runs, of runs that belong to \
       another state, and those in which an action is still running are kept.
 
-      Backups of files replaced by `write` and `upload` are kept for rollback, even after success, \
-      until the run is closed or they exceed --older-than. What a `stash` moved aside is kept: see \
-      `reprise stash`.
+      Backups of files replaced by `write` and `upload` are kept for rollback, even after success \
+      or `reprise close`. Only --older-than removes them, and then no rollback can restore those \
+      files. What a `stash` moved aside is kept: see `reprise stash`.
       """)
 
   static let isOutputOnly = false
@@ -48,6 +48,7 @@ struct GcCommand: Command {
     let traces = try await RunTraces(
       of: RunQuery(), in: store, asksSudoPassword: hosts.askSudoPassword, progress: patience)
     var isTold = false
+    var gone: RemovedBackups = RemovedBackups()
     let missed = await traces.visit(hosts, common, patience) { (place, host) throws(TransportError) in
       let (listing, target) = (HostListing(host: host, store: store), place.destination.target)
       var report = GcReport(host: target.name, isJSON: json, isDryRun: dryRun)
@@ -61,10 +62,13 @@ struct GcCommand: Command {
         patience.begins("\(Words.host(target)): \(Words.count(report.count, "item")) so far")
       }
       try await listing.forEachPageOfBackups(at: place, olderThan: olderThan ?? 0) { page, user throws(TransportError) in
-        try await tidy(page, of: user, host, &report)
+        for (file, run) in try await tidy(page, of: user, host, &report) where file.isOriginal {
+          gone.add(file.mark, of: run.id)
+        }
         patience.begins("\(Words.host(target)): \(Words.count(report.count, "item")) so far")
       }
     }
+    await gone.record(in: store)
     let status: ExitStatus = missed.isEmpty ? .done : .unreachable
     if !isTold, status == .done, !json {
       Output.standard.write("Nothing to clean up, locally or on the hosts.\n")
@@ -97,22 +101,19 @@ struct GcCommand: Command {
     }
   }
 
-  /// Removes the expired ones among a user's old file versions.
+  /// Removes the expired ones among a user's old file versions, and returns them.
   @MainActor private func tidy(
     _ page: [HostListing.Backup], of user: String?, _ host: HostInquiry, _ report: inout GcReport
-  ) async throws(TransportError) {
-    let closed = page.filter { $0.run.state == .ended(.closed) }.map(\.file)
-    let others = page.filter { $0.run.state != .ended(.closed) }.map(\.file)
-    let old = others.filter { olderThan != nil && $0.isOld }
-    if !dryRun, !closed.isEmpty { try await RemoteState.remove(closed, of: user, isOver: true, host) }
-    if !dryRun, !old.isEmpty { try await RemoteState.remove(old, of: user, isOver: false, host) }
-    for (file, run) in page where !file.path.isEmpty {
-      let isGone = run.state == .ended(.closed) || olderThan != nil && file.isOld
+  ) async throws(TransportError) -> [HostListing.Backup] {
+    let old: [HostListing.Backup] = olderThan == nil || dryRun ? [] : page.filter(\.file.isOld)
+    if !old.isEmpty { try await RemoteState.remove(old.map(\.file), of: user, isOver: false, host) }
+    for (file, _) in page where !file.path.isEmpty {
       report.add(
         RemoteState.Entry(path: file.path, bytes: file.bytes),
-        isGone
+        olderThan != nil && file.isOld
           ? .init(text: removed, shown: .done, rank: 4)
           : .init(text: "kept, old versions of files:", shown: .toCome, rank: 5))
     }
+    return old
   }
 }

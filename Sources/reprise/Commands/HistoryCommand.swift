@@ -176,7 +176,7 @@ private struct EventFilter {
       return (nil, host.name)
     case .hostAbandoned(let host, _), .hostLocked(let host), .hostUnlocked(let host, _), .hostLockRefused(let host, _):
       return (nil, host)
-    case .runStarted, .retired, .placesResolved, .runCopied, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
+    case .runStarted, .retired, .placesResolved, .runCopied, .backupsRemoved, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
       .rewindStarted, .rewindEnded, .resultsKept, .locksTaken, .stopRequested, .overridden, .filesRead, .waitEnded,
       .scopeEntered, .scopeLeftOut, .groupResolved, .batchesFixed, .itemsFixed, .rollbackStarted,
       .rollbackEnded, .rollbackHalted, .scopeReopened, .noReturnOverridden, .adopted:

@@ -16,8 +16,9 @@ struct RollbackCommand: Command {
       reprise rollback 7f3c --without db-2   undo it on all hosts but one that is gone
 
       Undoes the run on all of its hosts. It waits for running actions first (`reprise cancel` \
-      stops them), and exits with 75 if a task in doubt needs a decision. Steps with `no rollback` \
-      are listed first and left in place. Exits with 0 once everything is undone. If a rollback \
+      stops them), and exits with 75 if a task in doubt needs a decision. It first lists what it \
+      cannot undo, and at a terminal asks whether to go on. If a file's backup is gone, it stops \
+      with 75 before it undoes anything. Exits with 0 once everything is undone. If a rollback \
       fails, it exits with 1; `reprise resume` continues the rollback and exits with 0 when it \
       completes. `reprise resume --skip-rollback STEP` continues without a rollback that keeps \
       failing. \
@@ -43,7 +44,7 @@ struct RollbackCommand: Command {
   @OptionGroup var without: WithoutOption
   @OptionGroup var hosts: HostOptions
   @OptionGroup var driving: DrivingOptions
-  @OptionGroup(visibility: .hidden) var consent: ConsentOptions
+  @OptionGroup var consent: ConsentOptions
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
@@ -117,9 +118,16 @@ struct RollbackCommand: Command {
         run: summary.id,
         again: manner.commands.beginAnew(try await store.state(of: summary.id)))
     }
-    manner.output.write(
-      session.before.assuming(leaving).rollbackPreview(pastPointOfNoReturn: override != nil)
-        .warning.rendered(manner.style))
+    let preview: RollbackPreview = session.before.assuming(leaving).rollbackPreview(pastPointOfNoReturn: override != nil)
+    manner.output.write((preview.warning + preview.decisions).rendered(manner.style))
+    if !preview.isComplete, manner.isAttended, !manner.confirmsAll,
+      !Terminal.isYes(to: "Start the rollback of run \(summary.id) anyway?", on: manner.output)
+    {
+      await session.journal.release()
+      let lead: Line = Line("Nothing was undone. To see all that it would do:  ")
+      manner.output.write(lead.ending(with: manner.commands.rollback(summary.id + " --dry-run")).rendered(manner.style))
+      return .stopped
+    }
     let earlier = await EarlierRuns.of(summary.identity, in: store, but: summary.id)
     let status = try await WatchedRun(session: session, expected: earlier.lengths).drive(manner)
     if status == .done, let before = try await changedBefore(summary, store) {
@@ -149,8 +157,8 @@ struct RollbackCommand: Command {
   }
 
   /// The latest earlier run, finished or not, whose changes are still in place. A later run finds that work
-  /// done and changes nothing, so its rollback does not undo it. Skips closed runs, whose rollback data `gc`
-  /// removes, and examines only the newest 20.
+  /// done and changes nothing, so its rollback does not undo it. Skips closed runs, whose changes an operator
+  /// has chosen to leave, and examines only the newest 20.
   @MainActor private func changedBefore(
     _ run: RunSummary, _ store: any RunStore
   ) async throws -> RunSummary? {

@@ -51,19 +51,21 @@ struct StashCommand: Command {
     }
     var status = ExitStatus.done
     var count = 0
+    var gone: RemovedBackups = RemovedBackups()
     for (connection, places) in visits.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
       let visits = HostVisits(
         hosts: hosts.completed(by: connection), common: common, purpose: "stash")
       let visited = await visits.forEach(
         places.values.map(\.place).sorted { $0.target < $1.target }
       ) { (place, host) throws(TransportError) in
-        for (id, run, entry) in try await entries(places[Account(place.host)]?.tasks ?? [], host) {
+        for (id, run, entry) in try await entries(places[Account(place.host)]?.tasks ?? [], host, &gone) {
           count += 1
           write(run, id, entry)
         }
       }
       if visited != .done { status = visited }
     }
+    await gone.record(in: store)
     if count == 0, status == .done, !json {
       let who = run == nil ? "No run" : "Run \(chosen.first?.id ?? "")"
       Output.standard.write("\(who) has \(run == nil ? "" : "no ")files moved aside.\n")
@@ -102,8 +104,8 @@ struct StashCommand: Command {
   }
 
   /// The files that a host keeps for these tasks. With `--purge`, also removes them.
-  private func entries(
-    _ tasks: [(run: RunState, id: TaskID)], _ host: HostInquiry
+  @MainActor private func entries(
+    _ tasks: [(run: RunState, id: TaskID)], _ host: HostInquiry, _ gone: inout RemovedBackups
   ) async throws(TransportError) -> [(TaskID, run: String, RemoteState.Entry)] {
     var found: [(TaskID, run: String, RemoteState.Entry)] = []
     var owners: [String: (id: TaskID, run: String)] = [:]
@@ -113,6 +115,7 @@ struct StashCommand: Command {
         let entries = try await RemoteState.stash(of: id, run, host)
         if purge, !entries.isEmpty {
           _ = try await RemoteState.stash(of: id, run, host, purges: true)
+          gone.add(run.mark(of: id), of: run.runID)
         }
         found += entries.map { (id, run.runID, $0) }
       } else {
@@ -129,6 +132,7 @@ struct StashCommand: Command {
       }
       for file in files {
         guard let owner = owners[file.mark] else { continue }
+        if purge, file.isOriginal { gone.add(file.mark, of: owner.run) }
         found.append((owner.id, owner.run, RemoteState.Entry(path: file.path, bytes: file.bytes)))
       }
     }

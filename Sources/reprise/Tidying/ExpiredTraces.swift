@@ -14,6 +14,7 @@ import RunbookSystem
   private var obstacles: [String: ArchiveObstacle] = [:]
   /// The logins that could not be cleaned up; nil is this machine.
   private var missed: Set<String?> = []
+  private var removed: RemovedBackups = RemovedBackups()
 
   init(of candidates: ArchiveCandidates, in store: any RunStore, overdue: Timestamp) {
     (self.candidates, self.store, self.overdue) = (candidates, store, overdue)
@@ -31,6 +32,7 @@ import RunbookSystem
     missed = await traces.visit(hosts, common, progress, survey)
     if !isDryRun {
       missed.formUnion(await traces.visit(except: missed, hosts, common, progress, clean))
+      await removed.record(in: store)
     }
     return missed.isEmpty ? .done : .unreachable
   }
@@ -62,7 +64,10 @@ import RunbookSystem
     try await listing.forEachPageOfBackups(at: place, olderThan: 0) {
       page, user throws(TransportError) in
       var expired: [RemoteState.KeptFile] = []
-      for (file, run) in page where await isLeaving(run) { expired.append(file) }
+      for (file, run) in page where await isLeaving(run) {
+        expired.append(file)
+        removed.add(file.mark, of: run.id)
+      }
       if !expired.isEmpty { try await RemoteState.remove(expired, of: user, isOver: true, host) }
     }
     try await listing.forEachPageOfDirectories { page throws(TransportError) in
@@ -91,9 +96,4 @@ import RunbookSystem
     }
     return false
   }
-}
-
-extension RemoteState.KeptFile {
-  /// Somebody's version that a rollback has replaced.
-  fileprivate var isSetAside: Bool { path.contains("/\(directory)/replaced") }
 }

@@ -159,6 +159,7 @@ extension TaskState {
           Self.hasEvidenceOfAction(step) ? .polling(since: time, .settling(doubt)) : .inDoubt(doubt)
       }
     case .rollback:
+      if doubt == .backupLost { changeLog.isBackupGone = true }
       if case .settling = undo {
         undo = .inDoubt(doubt)
       } else if doubt == .cancelled {
@@ -221,12 +222,15 @@ extension TaskState {
     }
   }
 
-  /// Only the answer "does not hold" means that a file has changed. Without an answer the rollback may
+  /// Only the answer "does not hold" means that a file or its backup has changed. Without an answer the rollback may
   /// proceed: it detects problems itself, and keeps a copy of anything that it replaces.
   mutating func compared(_ answers: [ProbeAnswer]) {
-    let isChanged = answers.contains { $0.answer == .doesNotHold }
+    let found: Doubt? = Doubt(comparison: answers)
     isCompared = true
-    undo = isChanged ? .inDoubt(.changed) : .none
+    undo = found.map { .inDoubt($0) } ?? .none
+    if answers.contains(where: { $0.answer != .cannotTell }) {
+      changeLog.isBackupGone = found == .backupLost
+    }
     undoAnswers = answers
   }
 
@@ -272,7 +276,7 @@ extension TaskState {
       lastPoll = nil
     }
     switch undo {
-    case .none, .inDoubt(.changed):
+    case .none, .inDoubt(.changed), .inDoubt(.backupLost):
       // Compare the files again: someone may have changed or fixed them since.
       if !isDecided { isCompared = false }
       return

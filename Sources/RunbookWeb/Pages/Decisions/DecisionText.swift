@@ -195,7 +195,7 @@ struct DecisionText {
 
   private static func accept(_ task: TaskState?, _ view: RunView) -> (String, String) {
     let words = view.words
-    if task?.doubt == .changed {
+    if task?.doubt?.isOfComparison == true {
       return (
         words("Keep the files", "Garder les fichiers"),
         words(
@@ -255,6 +255,14 @@ struct DecisionText {
         words(
           "Its action did not succeed, so this may destroy what was there before the run.",
           "Son action n'a pas abouti : cela peut détruire ce qui existait avant l'exécution.")
+      )
+    }
+    if task?.doubt == .backupLost {
+      return (
+        words("Restore what is left", "Restaurer ce qui reste"),
+        words(
+          "Puts back the files that still have a backup, and rolls back the rest.",
+          "Remet les fichiers qui ont encore une sauvegarde, et défait le reste.")
       )
     }
     if task?.doubt == .valueLost {

@@ -32,10 +32,12 @@ struct RollbackList {
     _ heading: String, id: String, _ shown: ShownState, _ verdicts: [RollbackPreview.Verdict]
   ) -> Markup? {
     let items = preview.entries.filter { verdicts.contains($0.verdict) }.map { entry -> Markup in
-      """
-      <li>\(shown.glyph.markup)<div><b>\(view.name(of: entry.tasks[0].step))</b>\
-      \(view.place(of: entry.tasks))<p class="quiet">\(detail(of: entry))</p></div></li>
-      """
+      let code: Markup =
+        entry.code.isEmpty ? "" : "<pre>\(entry.code.joined(separator: "\n"))</pre>"
+      return """
+        <li>\(shown.glyph.markup)<div><b>\(view.name(of: entry.tasks[0].step))</b>\
+        \(view.place(of: entry.tasks))<p class="quiet">\(detail(of: entry))</p>\(code)</div></li>
+        """
     }
     return items.isEmpty
       ? nil : "<h2>\(heading)</h2><ol id=\"\(id)\" class=\"signed\">\(items)</ol>"
@@ -49,6 +51,8 @@ struct RollbackList {
         return "<code>\(entry.detail)</code>"
       }
       return "<code>\(code.firstLine)</code>"
+    case .cannotUndo where entry.detail == RollbackPreview.lostBackup.english:
+      return "\(words(entry.detail, RollbackPreview.lostBackup.french))"
     case .cannotUndo: return "\(entry.detail)"
     case .pointOfNoReturn:
       return "\(words("point of no return", "point de non-retour"))\(words.colon) \(entry.detail)"
@@ -56,6 +60,7 @@ struct RollbackList {
     case .skipped:
       let french = task?.rollbackSkippedBy.map { "ignoré par " + $0 } ?? "son hôte est abandonné"
       return "\(words(entry.detail, french))"
+    case .inDoubt where !entry.code.isEmpty: return "\(words.doubt(.actionUnfinished))"
     case .inDoubt: return "\(task?.doubt.map(words.doubt) ?? entry.detail)"
     }
   }

@@ -28,7 +28,7 @@ struct DoubtCards {
     var items: [(term: String, value: Markup)] = [
       (words("Cause", "Cause"), "\(words(mixed?.text ?? words.doubt(doubt), words.doubt(doubt)))")
     ]
-    if doubt == .changed || doubt == .edited {
+    if doubt.isOfComparison || doubt == .edited {
       let files = state.changedFiles(of: task).prefix(8)
       let lines = files.map { Printable.text(bytes: $0) }.joined(separator: "\n")
       return .definitions(items + [(words("Files", "Fichiers"), "<pre>\(lines)</pre>")])
@@ -92,7 +92,7 @@ struct DoubtCards {
     guard let task = view.state.tasks[id], task.undo != .none else {
       return words("unknown whether it completed", "on ignore si l'action a abouti")
     }
-    return [.changed, .valueLost, .actionUnfinished].contains(task.doubt)
+    return [.changed, .backupLost, .valueLost, .actionUnfinished].contains(task.doubt)
       ? words("its rollback needs a decision", "son retour arrière demande une décision")
       : words("unknown whether its rollback completed", "on ignore si son retour arrière a abouti")
   }
@@ -102,6 +102,8 @@ struct DoubtCards {
     // An action that may still be running must not start a second time.
     let mayBeRunning = ids.contains { view.state.tasks[$0]?.doubt?.mayBeRunning ?? false }
     let rerun: [RunDecision] = mayBeRunning ? [] : [.rerun(task)]
-    return DecisionOption.list([.accept(task)] + rerun + [.skipRollback(task)], view)
+    // Only closing leaves no half of the run undone.
+    let close: [RunDecision] = view.state.tasks[ids[0]]?.doubt == .backupLost ? [.close] : []
+    return DecisionOption.list(close + [.accept(task)] + rerun + [.skipRollback(task)], view)
   }
 }
