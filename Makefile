@@ -89,7 +89,7 @@ fuzz-host:
 	.build/release/fuzz-host
 
 # Generated runbooks in a simulated fleet: 100,000 each that are interrupted, under which the world changes, that are
-# judged by their effects, whose guards an operator tries, and that are corrected.
+# judged by their effects, whose guards an operator tries, that are corrected, and that meet other runs.
 # RUNS='changes 5000 1' takes a part: the kind, how many, and the first seed.
 soak-runs:
 	.ci/build soak-runs
