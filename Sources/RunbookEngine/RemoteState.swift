@@ -26,30 +26,23 @@ package enum RemoteState {
   package static func directories(
     after name: String, _ host: HostInquiry
   ) async throws(TransportError) -> Page<Entry> {
-    let text = try await ask(
-      host, "list", ActionScript.left("reprise_list_left"), ["reprise_after": name])
+    let text = try await ask(host, "list", ActionScript.left("reprise_list_left"), ["reprise_after": name])
     let last = lines(text).last.flatMap { $0.contains("\t") ? nil : String($0) }
     guard text.isEmpty || last ?? name > name else { throw cutShort }
     return Page(items: entries(text), next: last)
   }
 
   /// - Parameter run: its `nameOnHosts`.
-  package static func hasDirectory(of run: String, _ host: HostInquiry) async throws(TransportError)
-    -> Bool
-  {
+  package static func hasDirectory(of run: String, _ host: HostInquiry) async throws(TransportError) -> Bool {
     try await directories(after: String(run.dropLast()), host).items.contains { $0.path == run }
   }
 
   /// The names of the state directories in which something is still running. `remove` leaves those alone.
   ///
   /// - Parameter names: the only ones to look at; empty for all.
-  package static func running(among names: [String] = [], _ host: HostInquiry)
-    async throws(TransportError) -> Set<String>
-  {
+  package static func running(among names: [String] = [], _ host: HostInquiry) async throws(TransportError) -> Set<String> {
     let values = ["reprise_names": names.joined(separator: "\n")]
-    return Set(
-      entries(try await ask(host, "running", ActionScript.left("reprise_list_running"), values))
-        .map(\.path))
+    return Set(entries(try await ask(host, "running", ActionScript.left("reprise_list_running"), values)).map(\.path))
   }
 
   /// - Parameter names: as `directories` gave them.
@@ -88,18 +81,13 @@ package enum RemoteState {
     of user: String?, olderThan days: Int = 0, after name: String, _ host: HostInquiry
   ) async throws(TransportError) -> Page<KeptFile> {
     let text = try await ask(
-      host, "kept", ActionScript.left("reprise_list_kept"),
-      ["reprise_days": String(days), "reprise_after": name], as: user
+      host, "kept", ActionScript.left("reprise_list_kept"), ["reprise_days": String(days), "reprise_after": name], as: user
     )
     var (files, complete, next): ([KeptFile], Int?, String?) = ([], nil, nil)
     for line in lines(text) {
       let fields = line.split(separator: "\t", maxSplits: 4, omittingEmptySubsequences: false)
-      if fields.count == 1, line.contains("/"), line > name {
-        (complete, next) = (files.count, String(line))
-      }
-      guard fields.count == 5, let size = Int(fields[2]), (0..<1 << 50).contains(size) else {
-        continue
-      }
+      if fields.count == 1, line.contains("/"), line > name { (complete, next) = (files.count, String(line)) }
+      guard fields.count == 5, let size = Int(fields[2]), (0..<1 << 50).contains(size) else { continue }
       files.append(
         KeptFile(
           directory: String(fields[0]), mark: String(fields[1]), path: String(fields[4]),
@@ -111,17 +99,12 @@ package enum RemoteState {
   }
 
   /// In a container, lets the listing find the copies of backups that have outlived their records.
-  package static func noteSpares(of user: String?, _ host: HostInquiry) async throws(TransportError)
-  {
-    if host.isContainer {
-      _ = try await ask(host, "spares", ActionScript.left("reprise_note_spares"), [:], as: user)
-    }
+  package static func noteSpares(of user: String?, _ host: HostInquiry) async throws(TransportError) {
+    if host.isContainer { _ = try await ask(host, "spares", ActionScript.left("reprise_note_spares"), [:], as: user) }
   }
 
   /// The backups of one run, by its `nameOnHosts`.
-  package static func keptFiles(of user: String?, run: String, _ host: HostInquiry)
-    async throws(TransportError) -> [KeptFile]
-  {
+  package static func keptFiles(of user: String?, run: String, _ host: HostInquiry) async throws(TransportError) -> [KeptFile] {
     var (files, next): ([KeptFile], String?) = ([], run + "/")
     while let name = next, name.hasPrefix(run + "/"), !name.hasSuffix("~") {
       let page = try await keptFiles(of: user, after: name, host)
@@ -131,9 +114,7 @@ package enum RemoteState {
   }
 
   /// All backups of a user.
-  package static func keptFiles(of user: String?, _ host: HostInquiry) async throws(TransportError)
-    -> [KeptFile]
-  {
+  package static func keptFiles(of user: String?, _ host: HostInquiry) async throws(TransportError) -> [KeptFile] {
     var (files, next): ([KeptFile], String?) = ([], "")
     while let name = next {
       let page = try await keptFiles(of: user, after: name, host)
@@ -163,9 +144,7 @@ package enum RemoteState {
     let builder = ExchangeBuilder(state, SecretVault([], reader: nil))
     let key = (state.description?.id ?? "") + "." + (state.tasks[id]?.attempts.first ?? "0")
     var found: [Entry] = []
-    for exchange in builder.kept(
-      of: id, key: (purges ? "purge." : "list.") + key, isPurge: purges, limit: limit)
-    {
+    for exchange in builder.kept(of: id, key: (purges ? "purge." : "list.") + key, isPurge: purges, limit: limit) {
       found += entries(try await said(host, exchange)).filter { !found.contains($0) }
     }
     return found
@@ -203,8 +182,7 @@ package enum RemoteState {
 
   /// Only complete ones.
   private static func lines(_ text: [UInt8]) -> [Substring] {
-    String(decoding: text.prefix(upTo: text.lastIndex(of: 10) ?? 0), as: UTF8.self).split(
-      separator: "\n")
+    String(decoding: text.prefix(upTo: text.lastIndex(of: 10) ?? 0), as: UTF8.self).split(separator: "\n")
   }
 
   private static func entries(_ text: [UInt8]) -> [Entry] {

@@ -46,8 +46,7 @@ enum Projection {
       .confirmed, .denied, .doubtSettled, .rollbackSkipped, .taskReopened, .conditionReopened,
       .rewindStarted, .rewindEnded, .resultsKept, .taskReinstated, .checksRetried,
       .overridden, .filesRead, .waitEnded, .approvalLapsed,
-      .answered, .rediscovered, .refreshed, .roundBegun, .questionAsked, .rollbackHalted,
-      .scopeReopened, .noReturnOverridden:
+      .answered, .rediscovered, .refreshed, .roundBegun, .questionAsked, .rollbackHalted, .scopeReopened, .noReturnOverridden:
       break
     }
   }

@@ -39,12 +39,9 @@ extension DatabaseStore {
       try await copyRows(run, to: target, place) { () async throws(JournalError) in
         // Hosts keep two copies of an open run apart, but have forgotten one that has ended.
         guard let last, last.event.isFinal else { return }
-        try await taken?.0.append([
-          JournalEntry(Fact(time: last.time, event: .runCopied(to: shown)))
-        ])
+        try await taken?.0.append([JournalEntry(Fact(time: last.time, event: .runCopied(to: shown)))])
       }
-      if let (journal, stored) = taken, last?.event.isFinal != true, last?.event.isCopyMark != true
-      {
+      if let (journal, stored) = taken, last?.event.isFinal != true, last?.event.isCopyMark != true {
         try await leave(journal, stored, for: shown)
       }
     } catch {
@@ -133,8 +130,7 @@ extension DatabaseStore {
       if let unmarked {
         try db.run("DELETE FROM event WHERE run = ? AND sequence > ?", newNumber, unmarked.sequence)
         try db.run(
-          "UPDATE head SET events = ?, hash = ? WHERE run = ?", unmarked.sequence, unmarked.hash,
-          newNumber)
+          "UPDATE head SET events = ?, hash = ? WHERE run = ?", unmarked.sequence, unmarked.hash, newNumber)
       }
       // Receivers start at the current event: the source state notifies them of earlier ones.
       try ReceiverRows.begin(run: newNumber, receivers: receivers, db)

@@ -68,9 +68,7 @@ enum SummaryRows {
       machine: try row.text(4), hostCount: try row.count(5), eventCount: try row.count(10))
     summary.needsNewerVersion = state == nil
     if case .runStarted(let run)? = try? EventCoding.decode(buffer: row.buffer(14)) {
-      (summary.listedName, summary.environment, summary.notStarted) = (
-        run.listedName, run.environment, run.notStarted
-      )
+      (summary.listedName, summary.environment, summary.notStarted) = (run.listedName, run.environment, run.notStarted)
     }
     // Only `backupsRemoved` and a last `runCopied` may follow the run's `runEnded`.
     for column: CInt in [12, 13] where !row.isNull(column) {

@@ -136,8 +136,7 @@ struct TidyTests {
       try site.writeRunbook("work", "  step one on all { check `test -d \"$marks\"` }")
       #expect(try await site.reprise("run", "work").status == 0)
       let well = try await site.reprise("doctor")
-      #expect(
-        well.text.contains(/libssh2 1\.\d+.* with OpenSSL 3/) && well.text.contains("SQLite 3."))
+      #expect(well.text.contains(/libssh2 1\.\d+.* with OpenSSL 3/) && well.text.contains("SQLite 3."))
       #expect(well.text.contains("every chain intact"), "\(well.text) \(well.errorText)")
       let place = try site.shell("pwd -P").trimmingCharacters(in: .newlines)
       for name in ["runbooks", "state"] { #expect(well.text.contains(" in \(place)/\(name)")) }

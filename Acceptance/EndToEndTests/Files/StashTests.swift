@@ -40,9 +40,7 @@ struct StashTests {
     let place = try Workplace()
     let root = place.directory
     _ = try await place.shell("mkdir -p one/data two/data && touch one/data/a two/data/b")
-    try make(
-      place,
-      "\"\(root)/one/data/*\" \"\(root)/two/data/*\" apply `ls \(root)/two/data >\(root)/applied`")
+    try make(place, "\"\(root)/one/data/*\" \"\(root)/two/data/*\" apply `ls \(root)/two/data >\(root)/applied`")
     try #require(try await place.reprise("run", "aside").status == 0)
     _ = try await place.shell("find . -path '*/.reprise-stash/*' -name a -exec rm {} +")
     let refused = try await place.reprise("rollback", "aside")

@@ -417,10 +417,7 @@ package enum Doubt: String, Codable, Hashable, Sendable {
 
   /// The action has ended, but nobody knows how far it got.
   var isInterruption: Bool {
-    [
-      .rebooted, .rebootedBeforeClaim, .directoryReplaced, .wrapperDied, .claimTorn, .outputLost,
-      .cancelled,
-    ].contains(self)
+    [.rebooted, .rebootedBeforeClaim, .directoryReplaced, .wrapperDied, .claimTorn, .outputLost, .cancelled].contains(self)
   }
 
   /// The action may still be running. It is not restarted, and the next owner asks the host again before

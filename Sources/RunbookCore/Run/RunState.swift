@@ -49,9 +49,7 @@ package struct RunState: Sendable {
     case .hostGreeted(let host, let bootID, let directoryID, let freeBytes):
       if owner.connections[host] != nil { breakHolding(on: host) }
       // If its state is on a volume, nothing else tells that a container was replaced.
-      if owner.connections[host] != nil, isContainer(host) {
-        parts.owner.addRechecks(of: checksToRepeat.filter { site(of: $0) == host })
-      }
+      if owner.connections[host] != nil, isContainer(host) { parts.owner.addRechecks(of: checksToRepeat.filter { site(of: $0) == host }) }
       parts.owner.apply(fact)
       parts.hostLedger.greeted(
         host, bootID: bootID, directoryID: directoryID, freeBytes: freeBytes, from: owner.machine)
@@ -59,9 +57,7 @@ package struct RunState: Sendable {
     case .placesResolved(let hosts):
       parts.binding.place(hosts)
       parts.hostIndex = HostIndex(binding, locks: plan.locks)
-      if hosts.contains(where: { $0.machine != nil }), case let machine = owner.machine {
-        parts.description?.resolvedOn = machine
-      }
+      if hosts.contains(where: { $0.machine != nil }), case let machine = owner.machine { parts.description?.resolvedOn = machine }
     case .locksTaken(let names): parts.lockLedger.took(names)
     case .hostLocked(let host):
       parts.owner.apply(fact)
@@ -75,11 +71,8 @@ package struct RunState: Sendable {
     case .denied:
       parts.owner.apply(fact)
       // The next owner asks afresh.
-      for id in parts.taskLedger.unfinished {
-        parts.taskLedger.update(id) { $0.answerDeadline = nil }
-      }
-    case .questionAsked(let id, let deadline):
-      parts.taskLedger.update(id) { $0.answerDeadline = deadline }
+      for id in parts.taskLedger.unfinished { parts.taskLedger.update(id) { $0.answerDeadline = nil } }
+    case .questionAsked(let id, let deadline): parts.taskLedger.update(id) { $0.answerDeadline = deadline }
     case .roundBegun(let id, let round):
       let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
       parts.taskLedger.update(id) { $0.begin(round, rereading: outputs, at: time) }
@@ -90,21 +83,15 @@ package struct RunState: Sendable {
       parts.owner.apply(fact)
     case .filesRead(let checksums, let reading):
       let isBuilding = isActingOnThisMachine
-      let doubted =
-        parts.proposalLedger.wasUnwatched
-        ? FileReaders(self).approvedFilesOfNoLocalAction(among: checksums.keys) : []
-      let changed = parts.proposalLedger.read(
-        checksums, reading, isBuilding: isBuilding, doubted: doubted)
+      let doubted = parts.proposalLedger.wasUnwatched ? FileReaders(self).approvedFilesOfNoLocalAction(among: checksums.keys) : []
+      let changed = parts.proposalLedger.read(checksums, reading, isBuilding: isBuilding, doubted: doubted)
       parts.owner.foundChanged(changed)
       parts.owner.apply(fact)
     case .waitEnded:
       parts.owner.addRechecks(of: checksToRepeat)
       parts.owner.apply(fact)
     case .omitted(let place):
-      return apply(
-        Fact(
-          time: time,
-          event: index.node(of: place.path) == nil ? .scopeLeftOut(place) : .stepLeftOut(place)))
+      return apply(Fact(time: time, event: index.node(of: place.path) == nil ? .scopeLeftOut(place) : .stepLeftOut(place)))
     case .conditionReopened(let place):
       pinChanges(after: place)
       parts.scopeLedger.apply(fact)
@@ -126,20 +113,15 @@ package struct RunState: Sendable {
     case .attemptStarted(let id, let attempt):
       if attempt.purpose == .forward {
         closeChanges(of: id)
-        if case let edits = proposalEdits.count, edits > 0 {
-          parts.taskLedger.update(id) { $0.editsAtStart = edits }
-        }
+        if case let edits = proposalEdits.count, edits > 0 { parts.taskLedger.update(id) { $0.editsAtStart = edits } }
         if ChangeLog.sharesOutputs(of: id, in: self) {
           parts.taskLedger.update(id) { $0.changeLog.sharesOutputs = true }
         }
       }
-      if attempt.purpose == .rollback, MixedRollback(of: id, in: self) != nil {
-        parts.corrections.noteMixedRollback(of: id)
-      }
+      if attempt.purpose == .rollback, MixedRollback(of: id, in: self) != nil { parts.corrections.noteMixedRollback(of: id) }
       let site = site(of: id)
       if site != id.target { parts.hostLedger.pin(site, of: id.step) }
-      if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer == nil
-      {
+      if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer == nil {
         parts.proposalLedger.noteLocalAction()
       }
       if measuresFiles(id) { parts.proposalLedger.noteMeasuring() }
@@ -183,8 +165,7 @@ package struct RunState: Sendable {
     case .outputLost(let id, let name, let problem):
       parts.owner.lose(slot(of: name, by: id), problem: problem)
     case .outputUnreadable(let id, let name, let problem):
-      let isPrinted =
-        index.step(id.step)?.outputs.contains { $0.name == name && $0.source == nil } == true
+      let isPrinted = index.step(id.step)?.outputs.contains { $0.name == name && $0.source == nil } == true
       let key = isPrinted ? lastAction(of: id)?.id : nil
       parts.taskLedger.update(id) { task in
         task.outputFailure = .output(name, problem)
@@ -192,22 +173,17 @@ package struct RunState: Sendable {
       }
     case .taskEnded(let id, let outcome):
       // A step with only a rollback may run again without an attempt.
-      if tasks[id]?.changeLog.pinned != nil, tasks[id]?.attempts.isEmpty == true {
-        closeChanges(of: id)
-      }
+      if tasks[id]?.changeLog.pinned != nil, tasks[id]?.attempts.isEmpty == true { closeChanges(of: id) }
       parts.taskLedger.end(id, outcome, isCancelled: cancelledBy != nil, at: time)
       retireAttempts(of: id)
       if tasks[id]?.isTouched != true { parts.corrections.noteReading(by: id) }
       if outcome == .abandoned { loseOutputs(of: id) }
       if datesWork, tasks[id]?.confirmedBy == nil {
         let edits = proposalEdits.count
-        parts.taskLedger.update(id) {
-          $0.knownEdits = $0.attemptsInSeries > 0 ? $0.editsAtStart : edits
-        }
+        parts.taskLedger.update(id) { $0.knownEdits = $0.attemptsInSeries > 0 ? $0.editsAtStart : edits }
       }
       // An upload to this machine counts only now: it has read its own file when it started.
-      if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer != nil
-      {
+      if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer != nil {
         parts.proposalLedger.noteLocalAction()
       }
     case .rollbackTaskEnded(let id, let outcome):
@@ -237,9 +213,7 @@ package struct RunState: Sendable {
       approve(id, by: by, fact)
     case .answered(let id, let name, let value, let by):
       let answer = slot(of: name, by: id)
-      if let old = tasks[id]?.earlierOutputs[answer], old != value {
-        parts.outputLedger.noteNewAnswer()
-      }
+      if let old = tasks[id]?.earlierOutputs[answer], old != value { parts.outputLedger.noteNewAnswer() }
       parts.outputLedger.set(answer, to: value)
       parts.taskLedger.update(id) { $0.outputsSet = [name] }
       approve(id, by: by, fact)
@@ -254,10 +228,7 @@ package struct RunState: Sendable {
       let stretch = Stretch(from: places, in: index)
       parts.corrections = corrections.keeping(stretch, of: self)
       // Steps that the correction opens before them may set outputs that they have read.
-      pin(
-        ChangeRecorder.unpinned(in: self) {
-          index.step($0.step)?.keepsRecords == true && corrections.outdatedTasks.contains($0)
-        })
+      pin(ChangeRecorder.unpinned(in: self) { index.step($0.step)?.keepsRecords == true && corrections.outdatedTasks.contains($0) })
     case .taskReinstated(let id): parts.taskLedger.reinstate(id)
     case .checksRetried(let id, _):
       let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
@@ -295,17 +266,13 @@ package struct RunState: Sendable {
 
   private mutating func approve(_ id: TaskID, by person: String, _ fact: Fact) {
     let (shown, edits) = (shownValues(of: id), proposalEdits.count)
-    parts.taskLedger.update(id) {
-      ($0.confirmedBy, $0.approvedValues, $0.knownEdits) = (person, shown, edits)
-    }
+    parts.taskLedger.update(id) { ($0.confirmedBy, $0.approvedValues, $0.knownEdits) = (person, shown, edits) }
     parts.owner.addRechecks(of: lastingDiscoveries())
     parts.owner.apply(fact)
   }
 
   private mutating func reopen(_ id: TaskID) {
-    if tasks[id]?.outcome == .done, index.step(id.step)?.askedValue != nil {
-      keepValues(beforeAnswerTo: id)
-    }
+    if tasks[id]?.outcome == .done, index.step(id.step)?.askedValue != nil { keepValues(beforeAnswerTo: id) }
     parts.taskLedger.reopen(id, in: index)
   }
 
@@ -320,8 +287,7 @@ package struct RunState: Sendable {
 
   /// A further attempt starts with the present values, so the earlier ones keep theirs.
   private mutating func closeChanges(of id: TaskID) {
-    guard let task = tasks[id], task.isTouched || task.changeLog.pinned != nil,
-      let step = index.step(id.step)
+    guard let task = tasks[id], task.isTouched || task.changeLog.pinned != nil, let step = index.step(id.step)
     else { return }
     let hasChange = task.isTouched || step.canBeUndone && !step.changesHost
     let records = hasChange ? ChangeRecorder(step, in: self).records(of: task) : []
@@ -341,8 +307,7 @@ package struct RunState: Sendable {
     let slot = slot(of: name, by: id)
     guard outputs[slot] != value, tasks[id]?.outcome == nil else { return }
     let isShared = outputs[slot] != nil && slot.host == nil && id.host != nil
-    let others =
-      isShared ? tasks(inBatch: id.batch).filter { $0.instance == id.instance && $0 != id } : []
+    let others = isShared ? tasks(inBatch: id.batch).filter { $0.instance == id.instance && $0 != id } : []
     pin(ChangeRecorder.keeping([name], of: others, in: self))
     if tasks[id]?.endOrder != nil || !others.isEmpty { pinChanges(after: id.instance) }
   }
@@ -397,12 +362,10 @@ package struct RunState: Sendable {
     for id in past.unproven { parts.taskLedger.reopen(id, in: index) }
     let dropped = Set(past.attempts.keys)
     let steps = Set(dropped.map(\.step))
-    parts.outputLedger.forget(
-      past.slots, keeping: past.earlierWriters.flatMap { Forgetting.slots(of: $0, in: self) })
+    parts.outputLedger.forget(past.slots, keeping: past.earlierWriters.flatMap { Forgetting.slots(of: $0, in: self) })
     parts.taskLedger.remove(dropped)
     parts.taskLedger.endReinstatement(missed: past.missedChanges)
-    parts.scopeLedger.forget(
-      past.places, files: files.keys.filter { steps.contains($0.step) && !isBound($0) })
+    parts.scopeLedger.forget(past.places, files: files.keys.filter { steps.contains($0.step) && !isBound($0) })
     parts.hostLedger.unpin(steps.subtracting(tasks.keys.map(\.step)))
     parts.owner.forgetDrift(of: dropped)
     parts.corrections.forget(past)
@@ -411,8 +374,7 @@ package struct RunState: Sendable {
   }
 
   private mutating func forgetGroups(foundBy steps: Set<StepPath>) {
-    parts.scopeLedger.forget(
-      groups: foundGroups.keys.filter { !isStillFound($0.path, plan, steps) })
+    parts.scopeLedger.forget(groups: foundGroups.keys.filter { !isStillFound($0.path, plan, steps) })
   }
 
   private mutating func rediscover(_ slot: OutputSlot, as value: Value?) {
@@ -488,10 +450,7 @@ package struct RunState: Sendable {
     parts.hostLedger.abandon(host, by: person, watermark: watermark)
     parts.owner.leaveBehind(host)
     for id in lastingDiscoveries(includingGone: true)
-    where id.host == host
-      || index.step(id.step)?.isOnAnyHost == true
-        && Participation(of: id.target, in: self).isLeftBehind
-    {
+    where id.host == host || index.step(id.step)?.isOnAnyHost == true && Participation(of: id.target, in: self).isLeftBehind {
       guard StandIn(for: id, in: self).candidates.isEmpty else { continue }
       for output in index.step(id.step)?.outputs ?? [] where output.isLasting == true {
         rediscover(slot(of: output.name, by: id), as: nil)
@@ -510,8 +469,7 @@ package struct RunState: Sendable {
         guard index.step(id.step)?.changesHost ?? true else { fallthrough }
         parts.taskLedger.update(id) { $0.isTouched = true }
         // A default is for an action that did not run.
-        for output in index.step(id.step)?.outputs ?? []
-        where !task.outputsSet.contains(output.name) {
+        for output in index.step(id.step)?.outputs ?? [] where !task.outputsSet.contains(output.name) {
           parts.outputLedger.lose(slot(of: output.name, by: id))
         }
         parts.taskLedger.end(id, .abandoned, isCancelled: false, at: time)
@@ -528,9 +486,7 @@ package struct RunState: Sendable {
     let new = StepRenaming(names: adoption.renamed)
     if let inventory = adoption.inventory { parts.description?.inventory = inventory }
     parts.description?.provenance = adoption.provenance
-    (parts.plan, parts.binding, parts.index) = (
-      adoption.plan, adoption.binding, PlanIndex(adoption.plan)
-    )
+    (parts.plan, parts.binding, parts.index) = (adoption.plan, adoption.binding, PlanIndex(adoption.plan))
     parts.hostIndex = HostIndex(binding, locks: plan.locks)
     if !new.names.isEmpty { rename(new) }
     for (old, task) in before.tasks where task.confirmedBy != nil && task.outcome == nil {
@@ -541,8 +497,7 @@ package struct RunState: Sendable {
     // An answer names its check by position.
     for task in before.unfinishedTasks {
       guard case .polling = task.phase,
-        before.index.step(task.id.step)?.checks.map(\.text)
-          != index.step(new(task.id).step)?.checks.map(\.text)
+        before.index.step(task.id.step)?.checks.map(\.text) != index.step(new(task.id).step)?.checks.map(\.text)
       else { continue }
       parts.taskLedger.update(new(task.id)) { $0.lastAnswers.removeAll { $0.stage == .check } }
     }
@@ -577,12 +532,9 @@ package struct RunState: Sendable {
   private mutating func keepValues(beforeAnswerTo question: TaskID) {
     let writers = AnswerReaders(of: question, in: self).writers
     let values = outputs.filter { writers.contains($0.key.step) }
-    parts.taskLedger.update(question) {
-      $0.earlierOutputs = values.filter { $0.key.step == question.step }
-    }
+    parts.taskLedger.update(question) { $0.earlierOutputs = values.filter { $0.key.step == question.step } }
     for (id, task) in tasks
-    where (task.phase != .toCome || task.isTouched) && index.follows(id.instance, question.instance)
-    {
+    where (task.phase != .toCome || task.isTouched) && index.follows(id.instance, question.instance) {
       let seen = values.filter { id.batch.starts(with: $0.key.batch) }
       parts.taskLedger.update(id) { $0.earlierOutputs.merge(seen) { first, _ in first } }
     }
@@ -599,9 +551,7 @@ package struct RunState: Sendable {
       let newcomers = edit.newcomers(to: step, in: self)
       // The task of a host that an earlier edit added may have ended at the old `where`.
       for id in newcomers.map({ TaskID(step.path, on: $0, batch: step.batch) })
-      where tasks[id]?.outcome == .satisfied
-        && (tasks[id]?.attempts.isEmpty == true || !known.hosts.contains(id.target))
-      {
+      where tasks[id]?.outcome == .satisfied && (tasks[id]?.attempts.isEmpty == true || !known.hosts.contains(id.target)) {
         parts.taskLedger.reopen(id, in: index)
       }
       let joined = newcomers.filter { !known.hosts.contains($0) }
@@ -615,13 +565,10 @@ package struct RunState: Sendable {
     var unused: Set<TaskID> = []
     for (id, task) in tasks where !task.hasSucceeded && task.undo == .none && !isUndone(id) {
       if steps[id.instance]?.hosts.contains(id.target) == true {
-        if task.outcome == .abandoned, !Participation(of: id, in: self).isGone {
-          parts.taskLedger.reopen(id, in: index)
-        }
+        if task.outcome == .abandoned, !Participation(of: id, in: self).isGone { parts.taskLedger.reopen(id, in: index) }
       } else if Participation(of: id.target, in: self).isLeftBehind
         // A question outlives its host, but not its place.
-        ? edit.moves(id.step) && index.step(id.step)?.question != nil
-        : Participation(of: id, in: self).isGone || edit.moves(id.step)
+        ? edit.moves(id.step) && index.step(id.step)?.question != nil : Participation(of: id, in: self).isGone || edit.moves(id.step)
       {
         if task.attempts.isEmpty { unused.insert(id) }
         parts.taskLedger.end(id, .abandoned, isCancelled: false, at: time)
@@ -695,11 +642,7 @@ extension RunState {
   package var isWithStandbys: Bool { storage.parts.lifecycle.isWithStandbys }
   /// The state in which the run continues, or can be rolled back, if that is not this one.
   package var copiedTo: String? {
-    if case .copied(let place)? = owner.stopReason {
-      place
-    } else {
-      storage.parts.lifecycle.copiedTo
-    }
+    if case .copied(let place)? = owner.stopReason { place } else { storage.parts.lifecycle.copiedTo }
   }
   package var laterRunsConsent: LaterRunsConsent { storage.parts.lifecycle.laterRunsConsent }
   var allowsShortLists: Bool { storage.parts.lifecycle.allowsShortLists }
@@ -714,9 +657,7 @@ extension RunState {
   var waivedSteps: Set<MissedStep> { storage.parts.hostLedger.waivedSteps }
   package var pinnedSites: [StepPath: Target] { storage.parts.hostLedger.sites }
   var removedBy: [String: String] { storage.parts.hostLedger.removed }
-  package var formerMembers: Dictionary<String, String>.Keys {
-    storage.parts.hostLedger.removed.keys
-  }
+  package var formerMembers: Dictionary<String, String>.Keys { storage.parts.hostLedger.removed.keys }
 
   package var proposalEdits: [ProposalEdit] { storage.parts.proposalLedger.edits }
   func knownEdits(at place: Instance) -> Int { storage.parts.proposalLedger.decisions[place] ?? 0 }
@@ -740,9 +681,7 @@ extension RunState {
   package var files: [FileSlot: FileDigest] { storage.parts.scopeLedger.files }
 
   package var tasks: StateTable<TaskState> { storage.parts.taskLedger.tasks }
-  package var unfinishedTasks: [TaskState] {
-    storage.parts.taskLedger.unfinished.compactMap { tasks[$0] }
-  }
+  package var unfinishedTasks: [TaskState] { storage.parts.taskLedger.unfinished.compactMap { tasks[$0] } }
   var openWork: Dictionary<OpenWork, Int>.Keys { storage.parts.taskLedger.openWork.keys }
   func tasks(inBatch batch: [Int]) -> [TaskID] { storage.parts.taskLedger.tasks(inBatch: batch) }
   package var doubts: [(task: TaskID, doubt: Doubt)] { storage.parts.taskLedger.doubts }

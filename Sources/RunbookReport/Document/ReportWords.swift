@@ -35,8 +35,7 @@ package struct ReportWords: Sendable {
     case .accepted(let by): self("✅ accepted as done by \(by)", "✅ considéré comme fait par \(by)")
     case .failed(let failure, let isUnknown): "❌ " + self.failure(failure, isUnknown)
     case .leftOut: self("- skipped", "- non concerné")
-    case .abandoned(hasStarted: true):
-      self("⊘ started, then abandoned", "⊘ commencé, puis abandonné")
+    case .abandoned(hasStarted: true): self("⊘ started, then abandoned", "⊘ commencé, puis abandonné")
     case .abandoned(hasStarted: false): self("⊘ abandoned", "⊘ abandonné")
     }
   }
@@ -76,9 +75,7 @@ package struct ReportWords: Sendable {
 
   /// The first line that a check printed; or its exit status, if it printed nothing and does not hold.
   package func found(_ check: RunDocument.CheckRow) -> String {
-    if let line = ColouredText.plain(check.found).utf8.split(separator: 0x0A).first {
-      return Printable.line(line)
-    }
+    if let line = ColouredText.plain(check.found).utf8.split(separator: 0x0A).first { return Printable.line(line) }
     // A negated check fails with status 0, which is not worth showing.
     return check.answer == .holds || check.status == 0
       ? "" : self("status \(check.status)", "code \(check.status)")
@@ -109,9 +106,7 @@ package struct ReportWords: Sendable {
       self("output \(name): \(why)", "résultat \(name) : \(why)")
     case .unanswered: self("nobody answered in time", "personne n'a répondu à temps")
     case .unfinished:
-      self(
-        FailureWords.of(failure),
-        "l'action n'a pas abouti, et a peut-être elle-même rendu `unless` vrai")
+      self(FailureWords.of(failure), "l'action n'a pas abouti, et a peut-être elle-même rendu `unless` vrai")
     case .download(let why): self(.failedDownload(why))
     case .notStarted(let why): self("not started: \(why)", "non démarré : \(why)")
     case .group(let group, let why): self("group \(group): \(why)", "groupe \(group) : \(why)")
@@ -146,12 +141,9 @@ package struct ReportWords: Sendable {
       self("its host can't be reached", "son hôte est injoignable")
     case .valueLost:
       self(
-        "its rollback needs a value that is lost or was corrected",
-        "son retour arrière dépend d'une valeur perdue ou corrigée")
+        "its rollback needs a value that is lost or was corrected", "son retour arrière dépend d'une valeur perdue ou corrigée")
     case .unlessHolds:
-      self(
-        FailureWords.of(doubt, host: nil),
-        "l'action a été interrompue, et a peut-être elle-même rendu `unless` vrai")
+      self(FailureWords.of(doubt, host: nil), "l'action a été interrompue, et a peut-être elle-même rendu `unless` vrai")
     case .actionUnfinished:
       self(
         FailureWords.of(doubt, host: nil),
@@ -182,9 +174,7 @@ package struct ReportWords: Sendable {
     case (.cancelled?, _): self("❌ cancelled", "❌ ANNULÉ")
     case (.closed?, _): self("❌ closed unfinished", "❌ CLOS AVANT LA FIN")
     case (.rolledBack?, _) where isPartial:
-      self(
-        "↩ partly rolled back",
-        hasFailed ? "↩ ÉCHEC, RETOUR ARRIÈRE PARTIEL" : "↩ RETOUR ARRIÈRE PARTIEL")
+      self("↩ partly rolled back", hasFailed ? "↩ ÉCHEC, RETOUR ARRIÈRE PARTIEL" : "↩ RETOUR ARRIÈRE PARTIEL")
     case (.rolledBack?, _) where !hasFailed:
       self("↩ rolled back", "↩ RETOUR ARRIÈRE EFFECTUÉ")
     case (.rolledBack?, _): self("↩ rolled back", "↩ ÉCHEC, RETOUR ARRIÈRE EFFECTUÉ")
@@ -208,8 +198,7 @@ package struct ReportWords: Sendable {
     case .denied: self("a confirmation was denied", "une confirmation a été refusée")
     case .drifted: self("a completed step has drifted", "ce qui était fait ne tient plus")
     case .hostUnreachable(let hosts):
-      self("unreachable: ", "injoignable : ")
-        + hosts.map { $0.name ?? "local" }.joined(separator: ", ")
+      self("unreachable: ", "injoignable : ") + hosts.map { $0.name ?? "local" }.joined(separator: ", ")
     case .stateUnusable(let why, _): why
     case .lockHeld(_, let holder): holder
     case .superseded: self("another process took over", "un autre processus a pris le relais")
@@ -219,9 +208,7 @@ package struct ReportWords: Sendable {
     }
   }
 
-  package var skippedByLimit: String {
-    self("Not run because of --limit", "Non exécuté à cause de --limit")
-  }
+  package var skippedByLimit: String { self("Not run because of --limit", "Non exécuté à cause de --limit") }
 
   package func decision(_ kind: RunDocument.Decision.Kind) -> String {
     switch kind {

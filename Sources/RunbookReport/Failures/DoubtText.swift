@@ -60,8 +60,7 @@ package struct DoubtText {
         + Detail.code.lines(RollbackCode(of: id, in: state).lines)
     }
     head.append(": unknown whether it completed")
-    return [head] + known(task, doubt)
-      + Detail.check.lines(evidence(task, step, isRollback: isRollback))
+    return [head] + known(task, doubt) + Detail.check.lines(evidence(task, step, isRollback: isRollback))
   }
 
   private func lostValues(_ id: TaskID) -> [Line] {
@@ -99,14 +98,11 @@ package struct DoubtText {
       let own = state.index.step(id.step)?.outputsInRollback ?? []
       rerun =
         absent.contains { own.contains($0.name) }
-        ? "run it without that value"
-        : "run it with the \(absent.isEmpty ? "current" : "default") value"
+        ? "run it without that value" : "run it with the \(absent.isEmpty ? "current" : "default") value"
       if MixedRollback(of: id, in: state) != nil { rerun = "run it anyway" }
       accept = "you have undone it yourself"
     } else if open.doubt == .actionUnfinished {
-      (rerun, accept) = (
-        "run that code", "there is nothing to undo, or you have undone it yourself"
-      )
+      (rerun, accept) = ("run that code", "there is nothing to undo, or you have undone it yourself")
     } else if open.doubt == .unlessHolds {
       rerun = "start it again, although `unless` holds"
     } else if case .inDoubt? = state.tasks[id]?.undo {
@@ -146,8 +142,7 @@ package struct DoubtText {
     let checks = isRollback ? step.rollbackChecks : step.checks
     if checks.isEmpty { return isRollback ? [] : ["the step has no check"] }
     return (isRollback ? task.undoAnswers : task.lastAnswers)
-      .filter { $0.stage == .check && $0.index < checks.count }.sorted { $0.index < $1.index }.map {
-        answer in
+      .filter { $0.stage == .check && $0.index < checks.count }.sorted { $0.index < $1.index }.map { answer in
         let verdict =
           switch answer.answer {
           case .holds: "passes, but can't show that it finished"

@@ -126,9 +126,7 @@ extension Failure {
     case .require(let index): (.require, index)
     case .unlessCannotTell(let index): (.unless, index)
     case .check(let index): (.check, index)
-    case .action, .output, .notStarted, .download, .group, .unreachable, .cancelled, .unanswered,
-      .unfinished:
-      nil
+    case .action, .output, .notStarted, .download, .group, .unreachable, .cancelled, .unanswered, .unfinished: nil
     }
   }
 }

@@ -90,8 +90,7 @@ package struct PlainLog: Sendable {
   private mutating func offer(after facts: [Fact]) -> [Line] {
     let hosts = Set(state.owner.awaited.keys)
     defer { offered = hosts }
-    guard let time = facts.last?.time,
-      state.owner.awaited.values.contains(where: { $0.isLongWait && !offered.contains($0.host) })
+    guard let time = facts.last?.time, state.owner.awaited.values.contains(where: { $0.isLongWait && !offered.contains($0.host) })
     else { return [] }
     return AwaitedText(state: state, commands: commands).offer.map { stamped($0, time) }
   }
@@ -109,9 +108,7 @@ package struct PlainLog: Sendable {
     }.filter { $0.isInconclusive && !toldChecks.contains($0.likeness) }
     guard !waiting.isEmpty, let time = facts.last?.time else { return [] }
     toldChecks.formUnion(waiting.map(\.likeness))
-    return WaitingText(state: state, commands: commands).lines(waiting, now: time).map {
-      stamped($0, time)
-    }
+    return WaitingText(state: state, commands: commands).lines(waiting, now: time).map { stamped($0, time) }
   }
 
   /// The task that starts or ends with this fact. A retry is no start: it was announced with the failure.
@@ -119,20 +116,16 @@ package struct PlainLog: Sendable {
     switch fact.event {
     case .attemptStarted(let id, let attempt):
       guard attempt.purpose == .forward, state.tasks[id]?.attemptsInSeries == 1 else { return nil }
-      return Group(
-        instance: id.instance, shown: .running, isAway: false, tasks: [id], time: fact.time)
+      return Group(instance: id.instance, shown: .running, isAway: false, tasks: [id], time: fact.time)
     case .taskEnded(let id, let outcome):
       var shown: ShownState =
         outcome == .satisfied ? .satisfied : outcome.isGood ? .done : .failed
       if outcome == .abandoned { shown = .abandoned }
-      if shown == .satisfied, Participation(of: id, for: .result, in: state) == .notChosen {
-        shown = .leftOut
-      }
+      if shown == .satisfied, Participation(of: id, for: .result, in: state) == .notChosen { shown = .leftOut }
       if state.tasks[id].map(state.isUnchanged) == true { shown = .satisfied }
       var isAway = false
       if case .failed(.unreachable) = outcome { isAway = true }
-      return Group(
-        instance: id.instance, shown: shown, isAway: isAway, tasks: [id], time: fact.time)
+      return Group(instance: id.instance, shown: shown, isAway: isAway, tasks: [id], time: fact.time)
     default: return nil
     }
   }
@@ -197,9 +190,7 @@ package struct PlainLog: Sendable {
   ) -> [Line] {
     guard lastReason.updateValue(reason, forKey: host) != reason else { return [] }
     let countdown = until.map { ", " + AwaitedText.countdown(to: $0, now: now) } ?? ""
-    return [
-      stamped(Line("no connection to \(Words.host(host)): \(reason); retrying" + countdown), now)
-    ]
+    return [stamped(Line("no connection to \(Words.host(host)): \(reason); retrying" + countdown), now)]
   }
 
   /// The prompt for a question, when the operator can type the answer here.
@@ -237,13 +228,10 @@ package struct PlainLog: Sendable {
     if group.isAway {
       line.append(": " + (tasks.count == 1 ? "it" : "they") + " can't be reached")
     } else if case .failed(let failure)? = tasks.first?.outcome {
-      let refusal: Phrase? = failure.refusal(
-        of: tasks.first.flatMap { state.index.step($0.id.step) })
-      line.append(
-        ": " + (refusal?.english ?? FailureWords.of(failure, tasks.first?.lastAnswers ?? [])))
+      let refusal: Phrase? = failure.refusal(of: tasks.first.flatMap { state.index.step($0.id.step) })
+      line.append(": " + (refusal?.english ?? FailureWords.of(failure, tasks.first?.lastAnswers ?? [])))
     } else if group.shown == .satisfied {
-      line.append(
-        tasks.allSatisfy(state.isUnchanged) ? ", unchanged" : ", already satisfied", .quiet)
+      line.append(tasks.allSatisfy(state.isUnchanged) ? ", unchanged" : ", already satisfied", .quiet)
     } else if group.shown == .abandoned {
       line.append(", abandoned", .quiet)
     } else if group.shown == .leftOut {
@@ -260,9 +248,7 @@ package struct PlainLog: Sendable {
     }
     switch fact.event {
     case .runStarted(let run):
-      line.append(
-        "run \(run.id) of \(run.environment == nil ? run.runbook : run.identity.description) started"
-          + LimitText.only(run.limit))
+      line.append("run \(run.id) of \(run.environment == nil ? run.runbook : run.identity.description) started" + LimitText.only(run.limit))
       line.append(", by \(run.operator)@\(run.machine)")
     case .ownerTook(let epoch, _, let name, let only, _):
       guard epoch > 1 else { return nil }
@@ -279,8 +265,7 @@ package struct PlainLog: Sendable {
     case .hostAwaited(let host, let reason, let until):
       return failedToConnect(to: host, reason: reason, until: until, at: fact.time).first
     case .hostGreeted(let host, _, _, _), .hostNoLongerAwaited(let host):
-      guard self.state.owner.connections[host] == .up, lastReason.removeValue(forKey: host) != nil
-      else { return nil }
+      guard self.state.owner.connections[host] == .up, lastReason.removeValue(forKey: host) != nil else { return nil }
       line.append("connected to \(Words.host(host))")
     case .scopeLeftOut(let instance), .stepLeftOut(let instance):
       let place = self.state.place([TaskID(instance.path, batch: instance.batch)])
@@ -329,9 +314,7 @@ package struct PlainLog: Sendable {
         state(.rolledBack, "\(place) undone")
       }
     case .doubtRaised(let id, .actionUnfinished):
-      state(
-        .inDoubt,
-        "\(id.step)\(self.state.place([id])): \(FailureWords.of(.actionUnfinished, host: id.host))")
+      state(.inDoubt, "\(id.step)\(self.state.place([id])): \(FailureWords.of(.actionUnfinished, host: id.host))")
     case .doubtRaised(let id, let doubt):
       guard toldDoubts.updateValue(doubt, forKey: id) != doubt else { return nil }
       state(
@@ -373,25 +356,18 @@ package struct PlainLog: Sendable {
       state(.failed, "rollback of \(name(scope)) stops at \(point), a point of no return")
     case .scopeReopened(let scope): line.append("\(name(scope)) runs forward again")
     case .rewindStarted(let rewind):
-      state(
-        .running,
-        "rewind to \(Words.list(rewind.places.map(\.path).withoutRepeats)), by \(rewind.by)")
+      state(.running, "rewind to \(Words.list(rewind.places.map(\.path).withoutRepeats)), by \(rewind.by)")
     case .rewindEnded: state(.rolledBack, "rewound")
     case .resultsKept: return nil
-    case .taskReinstated(let id):
-      line.append("  \(id.step)\(self.state.place([id])): made again for the rollback")
-    case .checksRetried(let id, nil):
-      line.append("  \(id.step)\(self.state.place([id])): only its checks run again")
+    case .taskReinstated(let id): line.append("  \(id.step)\(self.state.place([id])): made again for the rollback")
+    case .checksRetried(let id, nil): line.append("  \(id.step)\(self.state.place([id])): only its checks run again")
     case .checksRetried(let id, let by?):
-      line.append(
-        "  \(id.step)\(self.state.place([id])): action taken as done by \(by); only its checks run")
+      line.append("  \(id.step)\(self.state.place([id])): action taken as done by \(by); only its checks run")
     case .noReturnOverridden(let by, let file):
       line.append("point of no return overridden by \(by)" + (file.map { " (\($0))" } ?? ""))
-    case .overridden(let safeguard, let by):
-      line.append("\(safeguard.rawValue) overridden by \(by)")
+    case .overridden(let safeguard, let by): line.append("\(safeguard.rawValue) overridden by \(by)")
     case .approvalLapsed(let id):
-      line.append(
-        "  \(id.step)\(self.state.place([id])): the proposal has changed since it was approved")
+      line.append("  \(id.step)\(self.state.place([id])): the proposal has changed since it was approved")
     case .adopted(let adoption): line.append("edited runbook adopted by \(adoption.by)")
     case .outputSkipped(let key, _, _, _, _, let reason):
       // Log runaway output only each time its size has doubled.

@@ -80,15 +80,11 @@ package struct HistoryRows {
 
   /// All rows, with those of attempts that are still in flight at the end.
   package var all: [HistoryRow] {
-    let open = flights.values.filter { !$0.isInDoubt && !$0.isVoid }.sorted {
-      $0.started < $1.started
-    }
+    let open = flights.values.filter { !$0.isInDoubt && !$0.isVoid }.sorted { $0.started < $1.started }
     if open.isEmpty { return rows }
     return rows
       + open.map { flight in
-        row(
-          flight.id, flight, isDriven ? .running : .unwatched, at: flight.started,
-          note: words("since then", "depuis"))
+        row(flight.id, flight, isDriven ? .running : .unwatched, at: flight.started, note: words("since then", "depuis"))
       }
   }
 
@@ -103,9 +99,7 @@ package struct HistoryRows {
       flights[id] = nil
     case .runStarted(let run):
       add(
-        time, .event,
-        run.notStarted.map(words.status(of:)) ?? words("run started", "début de l'exécution")
-          + only(run.limit),
+        time, .event, run.notStarted.map(words.status(of:)) ?? words("run started", "début de l'exécution") + only(run.limit),
         by: "\(run.operator)@\(run.machine)")
     case .ownerTook(let epoch, let process, let name, let only, _):
       isDriven = true
@@ -223,10 +217,7 @@ package struct HistoryRows {
     case .refreshed, .roundBegun, .questionAsked, .rollbackContinued, .filesRead, .waitEnded: break
     case .approvalLapsed(let id):
       answered.remove(id)
-      decide(
-        id, time, .event,
-        words(
-          "to be asked again: the proposal has changed", "à redemander : la proposition a changé"))
+      decide(id, time, .event, words("to be asked again: the proposal has changed", "à redemander : la proposition a changé"))
     case .overridden(let safeguard, let by):
       add(time, .decision, safeguard.rawValue + words(" overridden", " outrepassé"), by: by)
     case .rediscovered(let id, let name, let value):
@@ -248,18 +239,11 @@ package struct HistoryRows {
     case .rewindEnded: add(time, .event, words("rewound", "retour terminé"))
     case .resultsKept: break
     case .taskReinstated(let id):
-      decide(
-        id, time, .event, words("made again for the rollback", "refait pour le retour arrière"))
+      decide(id, time, .event, words("made again for the rollback", "refait pour le retour arrière"))
     case .checksRetried(let id, nil):
-      decide(
-        id, time, .event,
-        words("only its checks run again", "seules ses vérifications sont refaites"))
+      decide(id, time, .event, words("only its checks run again", "seules ses vérifications sont refaites"))
     case .checksRetried(let id, let by?):
-      decide(
-        id, time, .decision,
-        words(
-          "action taken as done; only its checks run",
-          "action tenue pour faite ; seules ses vérifications sont refaites"), by: by)
+      decide(id, time, .decision, words("action taken as done; only its checks run", "action tenue pour faite ; seules ses vérifications sont refaites"), by: by)
     case .noReturnOverridden(let by, let file):
       add(
         time, .decision,
@@ -346,9 +330,7 @@ package struct HistoryRows {
     var row = HistoryRow(time, .decision, note: words("left behind", "abandonné"), by: person)
     row.host = host
     rows.append(row)
-    for id in flights.keys.filter({ $0.host == host }).sorted(by: {
-      $0.description < $1.description
-    }) {
+    for id in flights.keys.filter({ $0.host == host }).sorted(by: { $0.description < $1.description }) {
       let note =
         flights[id]?.end == nil
         ? words("its outcome is unknown", "son résultat est inconnu")
@@ -364,12 +346,9 @@ package struct HistoryRows {
   }
 
   private mutating func rename(_ steps: [StepPath: StepPath]) {
-    let moved: [Flight] = flights.keys.filter { steps[$0.step] != nil }.compactMap {
-      flights.removeValue(forKey: $0)
-    }
+    let moved: [Flight] = flights.keys.filter { steps[$0.step] != nil }.compactMap { flights.removeValue(forKey: $0) }
     for var flight in moved {
-      flight.id = TaskID(
-        steps[flight.id.step] ?? flight.id.step, on: flight.id.target, batch: flight.id.batch)
+      flight.id = TaskID(steps[flight.id.step] ?? flight.id.step, on: flight.id.target, batch: flight.id.batch)
       flights[flight.id] = flight
       keys[flight.attempt.key] = flight.id
     }
@@ -390,8 +369,7 @@ package struct HistoryRows {
   private func note(_ outcome: TaskOutcome, _ id: TaskID) -> String {
     switch outcome {
     case .done: ""
-    case .abandoned:
-      words("the run continues without its host", "l'exécution continue sans son hôte")
+    case .abandoned: words("the run continues without its host", "l'exécution continue sans son hôte")
     case .partlyUndone: words("only in part", "en partie seulement")
     case .doneByCheck:
       words("was in doubt; its check passes", "était en doute ; sa vérification est remplie")

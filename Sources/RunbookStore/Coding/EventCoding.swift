@@ -91,9 +91,7 @@ extension Event {
         host: json("host"), bootID: json("bootID"), directoryID: json("directoryID"),
         freeBytes: json("freeBytes"))
     case "hostLost": self = try .hostLost(host: json("host"), reason: json("reason"))
-    case "hostAwaited":
-      self = try .hostAwaited(
-        host: json("host"), reason: json("reason"), until: Timestamp(milliseconds: json("until")))
+    case "hostAwaited": self = try .hostAwaited(host: json("host"), reason: json("reason"), until: Timestamp(milliseconds: json("until")))
     case "hostNoLongerAwaited": self = try .hostNoLongerAwaited(host: json("host"))
     case "hostGivenUp":
       let implied = try OldEvents.giveUpCause(json)
@@ -173,9 +171,7 @@ extension Event {
     case "rewindStarted":
       let plan: String? = try json("plan")
       self = try .rewindStarted(
-        Rewind(
-          places: json("places"), kept: json("kept"), adoption: plan == nil ? nil : Adoption(json),
-          by: json("by")))
+        Rewind(places: json("places"), kept: json("kept"), adoption: plan == nil ? nil : Adoption(json), by: json("by")))
     case "rewindEnded": self = .rewindEnded
     case "resultsKept": self = try .resultsKept(from: json("places"), files: json("files") ?? [])
     case "taskReinstated": self = try .taskReinstated(json("task"))
@@ -226,8 +222,7 @@ extension JSONWriter {
     case .hostLost(let host, let reason):
       fields(("event", "hostLost"), ("host", host), ("reason", reason))
     case .hostAwaited(let host, let reason, let until):
-      fields(
-        ("event", "hostAwaited"), ("host", host), ("reason", reason), ("until", until.milliseconds))
+      fields(("event", "hostAwaited"), ("host", host), ("reason", reason), ("until", until.milliseconds))
     case .hostNoLongerAwaited(let host): fields(("event", "hostNoLongerAwaited"), ("host", host))
     case .hostGivenUp(let host, let reason, let remedy, let cause):
       fields(
@@ -323,15 +318,12 @@ extension JSONWriter {
       fields(("event", "answered"), ("task", task), ("name", name), ("value", value), ("by", by))
     case .rediscovered(let task, let name, let value):
       fields(("event", "rediscovered"), ("task", task), ("name", name), ("value", value))
-    case .roundBegun(let task, let round):
-      fields(("event", "roundBegun"), ("task", task), ("round", round))
+    case .roundBegun(let task, let round): fields(("event", "roundBegun"), ("task", task), ("round", round))
     case .questionAsked(let task, let deadline):
       fields(("event", "questionAsked"), ("task", task), ("until", deadline.milliseconds))
     case .refreshed(let task, let values):
       let pairs = values.sorted { $0.key < $1.key }
-      fields(
-        ("event", "refreshed"), ("task", task), ("names", pairs.map(\.key)),
-        ("values", pairs.map(\.value)))
+      fields(("event", "refreshed"), ("task", task), ("names", pairs.map(\.key)), ("values", pairs.map(\.value)))
     case .rollbackHalted(let scope, let point):
       fields(("event", "rollbackHalted"), ("scope", scope), ("point", point))
     case .scopeReopened(let scope): fields(("event", "scopeReopened"), ("scope", scope))
@@ -344,17 +336,13 @@ extension JSONWriter {
     case .resultsKept(let places, let files):
       fields(("event", "resultsKept"), ("places", places), ("files", files.unlessEmpty))
     case .taskReinstated(let task): fields(("event", "taskReinstated"), ("task", task))
-    case .checksRetried(let task, let by):
-      fields(("event", "checksRetried"), ("task", task), ("by", by))
+    case .checksRetried(let task, let by): fields(("event", "checksRetried"), ("task", task), ("by", by))
     case .noReturnOverridden(let by, let file):
       fields(("event", "noReturnOverridden"), ("by", by), ("file", file))
-    case .overridden(let safeguard, let by):
-      fields(("event", "overridden"), ("safeguard", safeguard), ("by", by))
+    case .overridden(let safeguard, let by): fields(("event", "overridden"), ("safeguard", safeguard), ("by", by))
     case .filesRead(let checksums, let reading):
       let pairs = checksums.sorted { $0.key < $1.key }
-      fields(
-        ("event", "filesRead"), ("for", reading), ("paths", pairs.map(\.key)),
-        ("checksums", pairs.map(\.value)))
+      fields(("event", "filesRead"), ("for", reading), ("paths", pairs.map(\.key)), ("checksums", pairs.map(\.value)))
     case .waitEnded: fields(("event", "waitEnded"))
     case .approvalLapsed(let task): fields(("event", "approvalLapsed"), ("task", task))
     case .adopted(let adoption):
