@@ -138,6 +138,11 @@ package struct RunOpening: Sendable {
       record(.doubtSettled(id, decision, by: .person(opener.operator)), opener)
     }
     // Before the failures are reopened: they tell what the operator has seen.
+    if resumeOptions.overrides.contains(.missedStep),
+      case let steps = HostlessSteps(state).shown(leaving: resumeOptions.without), !steps.isEmpty
+    {
+      record(.stepsWaived(steps.map { renamed(TaskID($0)).step }, by: opener.operator), opener)
+    }
     override(resumeOptions.overrides, opener)
     var looks: Set<TaskID> = failed.isEmpty ? [] : Set(self.state.looksAtLaggingHosts)
     for id in failed where self.state.tasks[id]?.hasFailed ?? false {

@@ -79,6 +79,7 @@ enum EventSamples {
     case .scopeReopened: "scopeReopened"
     case .noReturnOverridden: "noReturnOverridden"
     case .overridden: "overridden"
+    case .stepsWaived: "stepsWaived"
     case .filesRead: "filesRead"
     case .waitEnded: "waitEnded"
     case .approvalLapsed: "approvalLapsed"
@@ -251,6 +252,7 @@ enum EventSamples {
     .answered(local, name: "n", value: .int(3), by: "root"),
     .rediscovered(task, name: "leader", value: .string("db-2")),
     .roundBegun(task, .checks),
+    .stepsWaived(["backup", "save/copy"], by: "root"),
     .overridden(.lastingCheck, by: "root"), .waitEnded, .approvalLapsed(task),
     .hostAwaited(host: "db-1", reason: "no route", until: Timestamp(milliseconds: 1_700_000_300_000)), .hostNoLongerAwaited(host: "db-1"),
     .filesRead(["/srv/a": "00ff", "/srv/b/": ""], .approval), .filesRead([:], .upload),

@@ -60,6 +60,14 @@ package struct HostlessSteps {
     }.map(\.path)
   }
 
+  /// The steps that `--override missed-step` covers: those that the run has stopped for, and those that it has named
+  /// with the offer to go on without these hosts.
+  package func shown(leaving hosts: [String]) -> [StepPath] {
+    let missed: [StepPath] = state.missedStepsShown.filter { $0.safeguard == .missedStep }.map(
+      \.path)
+    return (missed.sorted() + (hosts.isEmpty ? [] : foreseen(without: hosts))).withoutRepeats
+  }
+
   /// The steps before the change whose hosts are all outside `--limit`.
   func limited(before place: Instance, _ change: Step) -> [StepPath] {
     guard state.binding.lost != nil else { return [] }

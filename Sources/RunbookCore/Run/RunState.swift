@@ -78,6 +78,8 @@ package struct RunState: Sendable {
       parts.taskLedger.update(id) { $0.begin(round, rereading: outputs, at: time) }
     case .retired(_, let meaning):
       for event in meaning { apply(Fact(time: time, event: event)) }
+    case .stepsWaived(let steps, _):
+      parts.hostLedger.waive(steps.map { MissedStep(path: $0, safeguard: .missedStep) })
     case .overridden(let safeguard, _):
       parts.hostLedger.waive(stepsWaived(by: safeguard))
       parts.owner.apply(fact)

@@ -365,6 +365,7 @@ package struct PlainLog: Sendable {
       line.append("  \(id.step)\(self.state.place([id])): action taken as done by \(by); only its checks run")
     case .noReturnOverridden(let by, let file):
       line.append("point of no return overridden by \(by)" + (file.map { " (\($0))" } ?? ""))
+    case .stepsWaived(let steps, let by): line.append("\(by) lets the run go on without \(Words.list(steps, most: 12))")
     case .overridden(let safeguard, let by): line.append("\(safeguard.rawValue) overridden by \(by)")
     case .approvalLapsed(let id):
       line.append("  \(id.step)\(self.state.place([id])): the proposal has changed since it was approved")

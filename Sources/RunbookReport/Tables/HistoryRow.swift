@@ -218,6 +218,8 @@ package struct HistoryRows {
     case .approvalLapsed(let id):
       answered.remove(id)
       decide(id, time, .event, words("to be asked again: the proposal has changed", "à redemander : la proposition a changé"))
+    case .stepsWaived(let steps, let by):
+      add(time, .decision, words("goes on without ", "continue sans ") + Words.list(steps, most: 12), by: by)
     case .overridden(let safeguard, let by):
       add(time, .decision, safeguard.rawValue + words(" overridden", " outrepassé"), by: by)
     case .rediscovered(let id, let name, let value):
