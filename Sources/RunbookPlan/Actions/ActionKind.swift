@@ -47,10 +47,9 @@ package protocol ActionKind: Sendable {
   var retryGuard: ActionProgram? { get }
   /// Nil if the runbook has to say how the step is undone.
   var rollback: BuiltInRollback? { get }
-  var recovery: RecoveryRule { get }
 }
 
-/// Script, rollback and recovery rule have no default: every action has to decide them.
+/// Script and rollback have no default: every action has to decide them.
 extension ActionKind {
   var code: Code? { nil }
   var changesFiles: Bool { file != nil }
@@ -132,12 +131,4 @@ package struct BuiltInRollback: Sendable {
   package var purge: ActionProgram?
   /// Succeeds in a replaced container whose volumes still have the change, and what `undo` needs.
   package var survives: ActionProgram?
-}
-
-/// What the engine may do with an attempt whose outcome is in doubt.
-package enum RecoveryRule: Sendable {
-  /// A check or a person has to decide the outcome first.
-  case needsDecision
-  /// It can be rolled back at once: the rollback finds out on the host how far the action got.
-  case undoableAtAnyPoint
 }

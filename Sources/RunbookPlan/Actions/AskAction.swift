@@ -12,7 +12,6 @@ struct AskAction: ActionKind {
   var script: ActionProgram? { nil }
   func forecast(_ text: (Template) -> String) -> String? { nil }
   var rollback: BuiltInRollback? { nil }
-  var recovery: RecoveryRule { .needsDecision }
 }
 
 extension Step {

@@ -12,5 +12,4 @@ struct ConfirmAction: ActionKind {
   var script: ActionProgram? { nil }
   func forecast(_ text: (Template) -> String) -> String? { nil }
   var rollback: BuiltInRollback? { nil }
-  var recovery: RecoveryRule { .needsDecision }
 }

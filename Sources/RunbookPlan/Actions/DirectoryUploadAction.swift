@@ -31,7 +31,6 @@ struct DirectoryUploadAction: ActionKind {
       ownChanges: .duringLaterTasksOnHost, recheck: call("reprise_compare_tree"),
       survives: call("reprise_survives"))
   }
-  var recovery: RecoveryRule { .undoableAtAnyPoint }
 
   private func call(_ function: String) -> ActionProgram {
     .builtIn(

@@ -27,7 +27,6 @@ struct DownloadAction: ActionKind {
     "download \(text(path)) to \(text(local))"
   }
   var rollback: BuiltInRollback? { nil }
-  var recovery: RecoveryRule { .needsDecision }
 }
 
 extension Phrase {

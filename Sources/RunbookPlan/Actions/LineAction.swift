@@ -38,5 +38,4 @@ struct LineAction: ActionKind {
     .builtIn("reprise_foresee", library: Self.library + [Resource.difference])
   }
   var rollback: BuiltInRollback? { FileDestination.rollback }
-  var recovery: RecoveryRule { .undoableAtAnyPoint }
 }

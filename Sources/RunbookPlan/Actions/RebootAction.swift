@@ -22,7 +22,6 @@ struct RebootAction: ActionKind {
   var handover: Handover? { .reboot(within: within ?? Self.defaultLimit) }
   func forecast(_ text: (Template) -> String) -> String? { line }
   var rollback: BuiltInRollback? { nil }
-  var recovery: RecoveryRule { .needsDecision }
 
   var timeoutExplanation: Phrase? {
     Phrase(

@@ -12,5 +12,4 @@ struct ReconnectAction: ActionKind {
   var handover: Handover? { .reconnect }
   func forecast(_ text: (Template) -> String) -> String? { line }
   var rollback: BuiltInRollback? { nil }
-  var recovery: RecoveryRule { .needsDecision }
 }

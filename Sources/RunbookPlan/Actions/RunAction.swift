@@ -12,5 +12,4 @@ struct RunAction: ActionKind {
   var script: ActionProgram? { .runbook(body) }
   func forecast(_ text: (Template) -> String) -> String? { line }
   var rollback: BuiltInRollback? { nil }
-  var recovery: RecoveryRule { .needsDecision }
 }

@@ -34,7 +34,6 @@ struct StashAction: ActionKind {
       list: call("reprise_list_stash"), purge: call("reprise_purge_stash"),
       survives: call("reprise_stash_survives"))
   }
-  var recovery: RecoveryRule { .undoableAtAnyPoint }
 
   private func call(_ function: String) -> ActionProgram {
     .builtIn(

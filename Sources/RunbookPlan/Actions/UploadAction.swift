@@ -41,7 +41,6 @@ struct UploadAction: ActionKind {
 
   var retryGuard: ActionProgram? { FileDestination.retryGuard }
   var rollback: BuiltInRollback? { FileDestination.rollback }
-  var recovery: RecoveryRule { .undoableAtAnyPoint }
 
   /// The `chmod` argument that denies access to group and others if they can't read the source file.
   private static func restriction(by mode: Int) -> String {

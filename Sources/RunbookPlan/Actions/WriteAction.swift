@@ -31,5 +31,4 @@ struct WriteAction: ActionKind {
   func preview(hasLocalText: Bool) -> ActionProgram? { FileDestination.preview(of: content) }
   var retryGuard: ActionProgram? { FileDestination.retryGuard }
   var rollback: BuiltInRollback? { FileDestination.rollback }
-  var recovery: RecoveryRule { .undoableAtAnyPoint }
 }
