@@ -153,7 +153,7 @@ def command_units() -> Iterator[Unit]:
 
     yield unit("fuzz-host", f"{BUILD}/fuzz-host")
     for first in range(1, SEEDS, SEEDS_PER_UNIT):
-        for generator in ("interruptions", "changes", "effects", "guards", "rewinds"):
+        for generator in ("interruptions", "changes", "effects", "guards", "rewinds", "collisions"):
             name = f"soak-runs/{generator}/{first}-{first + SEEDS_PER_UNIT - 1}"
             yield unit(name, f"{BUILD}/soak-runs", generator, str(SEEDS_PER_UNIT), str(first))
     # It replaces .build/reprise, which may be the program of the other units.

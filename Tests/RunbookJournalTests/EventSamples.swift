@@ -92,7 +92,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 75
+  static let caseCount = 76
 
   private static let runs: [Event] =
     [

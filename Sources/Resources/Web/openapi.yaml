@@ -431,7 +431,7 @@ paths:
     parameters: *run
     post:
       operationId: rerun
-      summary: Start a task in doubt again, and resume
+      summary: Start a task in doubt again, or the action of a failed one, and resume
       requestBody: {$ref: "#/components/requestBodies/SeenTask"}
       responses: *decided
   /runs/{run}/skip-rollback:

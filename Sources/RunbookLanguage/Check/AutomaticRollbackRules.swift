@@ -30,6 +30,7 @@ enum AutomaticRollbackRules {
       case .firstOf: return "`first of`"
       case .sequence(.rollback, _, _) where !index.isAlternative(node):
         return "`on failure rollback`"
+      case .loop(let loop) where loop.onFailure == .rollback: return "`on failure rollback`"
       case .sequence, .step, .parallel, .loop: break
       }
     }

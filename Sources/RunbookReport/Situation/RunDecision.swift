@@ -129,6 +129,7 @@ package enum RunDecision: Hashable, Sendable {
       if !state.offeredOverrides.isEmpty {
         decisions.append(.resumeAnyway)
       }
+      decisions += state.leftOutByResume.map { .rerun(TaskName($0.description)) }
       decisions += state.skippableRollbacks.map { .skipRollback(TaskName($0.description)) }
     }
     if state.outcome != .rolledBack {

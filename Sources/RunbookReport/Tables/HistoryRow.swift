@@ -55,6 +55,8 @@ package struct HistoryRows {
   }
   package private(set) var rows: [HistoryRow] = []
   private var flights: [TaskID: Flight] = [:]
+  /// The last failed attempt of each task. If only its checks run again, their result gets another row for it.
+  private var failedFlights: [TaskID: Flight] = [:]
   private var keys: [AttemptKey: TaskID] = [:]
   private var answered: Set<TaskID> = []
   private var loops: JournaledItems = .init()
@@ -243,6 +245,7 @@ package struct HistoryRows {
     case .taskReinstated(let id):
       decide(id, time, .event, words("made again for the rollback", "refait pour le retour arrière"))
     case .checksRetried(let id, nil):
+      flights[id] = failedFlights.removeValue(forKey: id)
       decide(id, time, .event, words("only its checks run again", "seules ses vérifications sont refaites"))
     case .checksRetried(let id, let by?):
       decide(id, time, .decision, words("action taken as done; only its checks run", "action tenue pour faite ; seules ses vérifications sont refaites"), by: by)
@@ -388,6 +391,7 @@ package struct HistoryRows {
     _ id: TaskID, _ state: ShownState, at time: Timestamp, _ note: String,
     kind: HistoryRow.Kind = .attempt
   ) {
+    if state == .failed { failedFlights[id] = flights[id] }
     var row = row(id, flights.removeValue(forKey: id), state, at: time, note: note)
     if kind == .rollback { row.kind = kind }
     rows.append(row)

@@ -8,11 +8,13 @@ struct ActionList {
 
   var markup: Markup {
     guard view.reader.roles.contains(.operate) else { return links }
+    let reruns: [RunDecision] = view.state.leftOutByResume.prefix(10).map {
+      .rerun(TaskName($0.description))
+    }
     let options =
       DecisionOption.list(
-        [
-          .resume, .resumeOnAllHosts, .resumeAnyway, .stop,
-          .cancel,
+        [.resume, .resumeOnAllHosts, .resumeAnyway] + reruns + [
+          .stop, .cancel,
           .rollback(pastPointOfNoReturn: false), .rollback(pastPointOfNoReturn: true), .close,
         ], view) + links
     let words = view.words
