@@ -78,6 +78,24 @@ class Retention(ConfiguredTest):
         self.assertEqual([self.clean().get(run) for run in (stashed, undone)], [None] * 2)
         self.assertEqual(self.traces(stashed) + self.traces(undone), [])
 
+    def test_the_page_and_the_api_promise_no_backup_that_is_gone(self):
+        run = self.run_it("work", "--input=v=1")
+        self.place.reprise("gc", "--older-than=0")
+        self.serve()
+        ada = self.ada
+        verdicts = [task["verdict"] for task in ada.items(f"/runs/{run}/rollback")]
+        self.assertEqual(verdicts, ["cannotUndo"])
+        page = ada.send("GET", f"/run/{run}/rollback").text
+        self.assertIn('id="kept"', page)
+        self.assertNotIn('id="undone"', page)
+        ada.decide(ada.api(f"/runs/{run}"), "rollback")
+        stopped = ada.wait({"run": run}, "stopped")
+        self.assertEqual([doubt["task"] for doubt in stopped["doubts"]], ["put@web"])
+        self.assertIn(f"restore {self.conf}", ada.send("GET", f"/run/{run}").text)
+        ada.decide(stopped, "accept", task="put@web")
+        ada.wait(stopped, "rolledBack")
+        self.assertEqual(self.conf.read_text(), "1")
+
     def test_a_run_that_stays_keeps_all_its_backups(self):
         (self.place.directory / "data").mkdir()
         (self.place.directory / "data/row").write_text("precious")
