@@ -24,7 +24,8 @@ def restore_supervisor_directory(desk, run):
     """The run left it on its machine, and would take a machine without it for reinstalled."""
     events = desk.json("history", run, "--events")
     greeting = [event for event in events if event["event"] == "hostGreeted"][-1]
-    directory = desk.directory / "supervisor/reprise" / greeting["run"] / "local"
+    name = "-".join(filter(None, [greeting["run"], events[0].get("tag")]))
+    directory = desk.directory / "supervisor/reprise" / name / "local"
     directory.mkdir(parents=True)
     (directory / "id").write_text(greeting["directoryID"] + ".\n")
 
@@ -75,3 +76,23 @@ def test_a_run_with_a_snapshot_repeats_nothing(desk):
     events = desk.json("resume", "long", "--approve=last")
     assert "attemptStarted" not in {event["event"] for event in events}
     assert desk.state() == "succeeded"
+
+
+@pytest.mark.parametrize("journal", ["done/1.3.0.sqlite", "done/2.0.sqlite"])
+def test_a_stored_run_continues_under_the_present_rules(desk, journal):
+    load(desk, journal)
+    restore_supervisor_directory(desk, "cents")
+    (desk.directory / "healthy").touch()
+    (desk.directory / "audit").mkdir()
+    desk.reprise("resume", "cents", status=1)
+    desk.reprise("rollback", "cents", "--yes", status=75)
+    assert (desk.directory / "audit").exists()
+    assert not (desk.directory / "notes").exists()
+
+
+def test_a_stored_rollback_still_waits_for_its_decision(desk):
+    load(desk, "done/2.0.sqlite")
+    restore_supervisor_directory(desk, "decided")
+    desk.reprise("resume", "decided", status=75)
+    desk.reprise("resume", "decided", "--rerun=create")
+    assert (desk.directory / "notes").read_text() == "dropped\nremoved\n"
