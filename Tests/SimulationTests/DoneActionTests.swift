@@ -180,6 +180,26 @@ struct DoneActionTests {
     #expect(scene.starts("make") == 2)
   }
 
+  @Test func aDoneActionDoesNotFollowTheLeaderUnlessItIsRerun() async throws {
+    let world = ChangingWorld()
+    world.answer("leader", "db1")
+    world.fail("healthy@db1")
+    let run = try world.simulate(
+      """
+      step find { output leader from `leader` lasting }
+      hosts primary single in db from output leader
+      step convert on primary { run `convert` check `healthy` no rollback "a test" }
+      """, hosts: 2)
+    #expect(try await run.drive() == .ended(.failed))
+    world.answer("leader", "db2")
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(world.log == ["convert@db1"])
+    var options = ResumeOptions()
+    options.rerun = [TaskName("convert")]
+    #expect(try await run.drive(options) == .ended(.succeeded))
+    #expect(world.log == ["convert@db1", "convert@db2"])
+  }
+
   // MARK: - Rollbacks
 
   @Test(arguments: [1, Scene.cutOff])

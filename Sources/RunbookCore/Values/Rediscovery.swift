@@ -102,9 +102,12 @@ enum Retargeting {
     let joined = members.filter { !known.contains($0) }
     let left = waiting.filter { !wanted.contains($0) }
     if joined.isEmpty, left.isEmpty { return }
-    // An irreversible action may itself have caused the failover, so it must not follow the leader.
+    // An irreversible action may itself have caused the failover, so it must not follow the leader. Nor does one that is
+    // done: the new leader may have replicated its effect.
     let leaving = left.compactMap { pass.state.tasks[task(on: $0)] }
-    if leaving.contains(where: pass.state.hasCrossed) { return }
+    if leaving.contains(where: { pass.state.hasCrossed($0) || pass.state.keepsAction(of: $0.id) }) {
+      return
+    }
     pass.state.cache.outages = nil
     pass.record(.stepStarted(instance, hosts: hosts.filter { !left.contains($0) } + joined))
     // These tasks are no longer needed. A rollback still undoes whatever they changed.
