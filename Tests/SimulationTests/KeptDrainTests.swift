@@ -34,6 +34,22 @@ struct KeptDrainTests {
     #expect(!world.log.contains { $0.hasPrefix("enable") && $0.contains("db2") })
   }
 
+  @Test func theDrainIsNamedOutsideARollingToo() async throws {
+    let (_, run) = try await ChangingWorld.losingAHost(Self.steps)
+    _ = try await run.drive(ResumeOptions(without: ["db2"]))
+    #expect(await run.state.hostsLeftBehind.first?.changed.map(\.step) == ["drain"])
+  }
+
+  @Test func aGroupThatIsWhollyGoneKeepsNoOtherGroupDrained() async throws {
+    let (world, run) = try await ChangingWorld.losingAHost(
+      #"hosts api is "db2" hosts web is "db1", "db3" "#
+        + Self.steps.replacing("$db", with: "$web $api"))
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.succeeded))
+    #expect(
+      world.log.last?.hasPrefix("enable db1 db3") == true
+        && world.log.last?.contains("db2") == false)
+  }
+
   @Test func aTemporaryChangeThatNamesNoHostEndsWithItsPhase() async throws {
     let (world, run) = try await ChangingWorld.losingAHost(
       Self.steps.replacing(" $db", with: ""))

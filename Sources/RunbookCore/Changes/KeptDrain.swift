@@ -18,10 +18,13 @@ extension RunState {
     let groups: [[String]] =
       batchHosts(of: id).map { [$0] }
       ?? table.meanings.compactMap { name, meaning -> [String]? in
-        guard case .group(let group) = meaning,
+        guard case .group = meaning,
           reads.mentions(name) || reads.mentions(name + "_addresses")
         else { return nil }
-        return names(in: group, at: id.instance)
+        // Under `--limit`, the variable has more hosts than the run.
+        return evaluate(.name(name), environment: step.environment, at: id.instance)?
+          .environmentText
+          .split(separator: " ").map(String.init)
       }
     return groups.filter { id.host.map($0.contains) != true }
   }
@@ -30,18 +33,19 @@ extension RunState {
   func keeper(ofDrain id: TaskID) -> String? {
     guard !abandonedHosts.isEmpty, tasks[id].map({ $0.outcome != nil && $0.undo == .none }) == true
     else { return nil }
-    return groupsDrained(by: id).filter { $0.allSatisfy { abandonedHosts[$0] != nil } }.joined()
-      .compactMap { abandonedHosts[$0] }.min()
+    let keepers: [String?] = groupsDrained(by: id).joined().map { abandonedHosts[$0] }
+    return keepers.contains(nil) ? nil : keepers.compactMap(\.self).min()
   }
 
   /// Whether the task is a temporary change that was made for this host, and has not been undone for it.
   func keepsDrained(_ host: String, _ task: TaskState) -> Bool {
-    guard task.isTouched, groupsDrained(by: task.id).joined().contains(host) else { return false }
-    // The change may have ended for the other hosts of its batch since.
-    return !task.isUndoneWell || task.rollbackSkippedBy != nil
-      || tasks(inBatch: task.id.batch).contains {
-        $0.host == host && tasks[$0]?.outcome == .abandoned && !task.id.batch.isEmpty
-      }
+    let hosts: [String] = Array(groupsDrained(by: task.id).joined())
+    guard task.isTouched, hosts.contains(host) else { return false }
+    guard task.isUndoneWell, task.rollbackSkippedBy == nil, let undo = task.attempts.last?.ordinal
+    else { return true }
+    // The rollback has run for the other hosts. If there were none, it has run for this one, as it did before 2.0.
+    let gone: [String] = hosts.filter { wasLeftBehind($0, beforeAttempt: undo) }
+    return gone.contains(host) && gone.count < hosts.count
   }
 
   /// The variables for a task's rollback, with the hosts that stay drained taken out of its groups.
@@ -52,7 +56,7 @@ extension RunState {
     for case (let name, .group) in plan.environments[step.environment].meanings {
       let all: [String] = variables[name]?.split(separator: " ").map(String.init) ?? []
       let rest: [String] = all.filter { !kept.contains($0) }
-      if rest.isEmpty || rest == all { continue }
+      if rest == all { continue }
       variables[name] = rest.joined(separator: " ")
       variables[name + "_addresses"] =
         rest.map { host(named: $0)?.address ?? "" }.joined(separator: " ")

@@ -655,6 +655,9 @@ extension RunState {
 
   package var hosts: [Target: HostState] { storage.parts.hostLedger.hosts }
   package var abandonedHosts: [String: String] { storage.parts.hostLedger.abandoned }
+  func wasLeftBehind(_ host: String, beforeAttempt ordinal: Int) -> Bool {
+    (storage.parts.hostLedger.asOf(attempt: ordinal)?.abandoned ?? abandonedHosts)[host] != nil
+  }
   var removedRows: [GroupID: Set<Host>] { storage.parts.hostLedger.removedRows }
   var waivedSteps: Set<MissedStep> { storage.parts.hostLedger.waivedSteps }
   package var pinnedSites: [StepPath: Target] { storage.parts.hostLedger.sites }
