@@ -223,6 +223,18 @@ class Collisions(ServedTest):
         self.place.reprise("run", "work", "--override=temporary-change")
         self.place.reprise("run", "work")
 
+    def test_a_success_for_another_host_lifts_no_drain_on_the_balancer(self):
+        self.write(
+            "work",
+            """rolling web by 1 {
+              step drain { run `echo drain $web` rollback at end `echo enable $web` }
+              step up on web { run `test $host = b` rollback `true` }
+            }""",
+        )
+        self.place.reprise("run", "work", status=1)
+        self.place.reprise("run", "work", "--override=temporary-change", "--limit=b")
+        self.place.reprise("run", "work", "--limit=b", status=76)
+
     def test_a_new_run_after_an_ordinary_failure_just_works(self):
         self.write("work", "step act on web { run `test -e $dir/finish` rollback `true` }")
         self.place.reprise("run", "work", status=1)

@@ -24,7 +24,7 @@ extension Collision {
     } else if other.outcome?.isFinal == true {
       way = "Wait until that action has ended; `\(commands.show(id))` shows the run"
     } else if cause != .temporaryChange {
-      way = "Continue that run with \(resume), or give it up with \(close)"
+      way = "Continue that run with \(resume), or stop its action and give it up with \(close)"
     } else if !other.questions.isEmpty {
       way = "That run waits for an answer: `\(commands.show(id))`"
     } else {

@@ -40,10 +40,21 @@ package struct Leftovers: Sendable {
       let changed = hosts(of: later.filter(success.hasChangedHost))
       actions.removeAll { [run] in changed.contains($0.task.target, of: run) }
     }
-    let undone: [StepPath: HostSet] = Dictionary(
-      grouping: later.filter(\.isUndoneWell), by: \.id.step
-    ).mapValues(hosts)
-    temporaryChanges.removeAll { [run] in undone[$0.step]?.contains($0.target, of: run) == true }
+    let undone: [StepPath: [TaskState]] = Dictionary(
+      grouping: later.filter(\.isUndoneWell), by: \.id.step)
+    temporaryChanges.removeAll { [run] id in
+      guard let tasks = undone[id.step], hosts(of: tasks).contains(id.target, of: run) else {
+        return false
+      }
+      // A drain on a load balancer is for the hosts of its batch.
+      let batches: [String] = tasks.flatMap {
+        success.batchHosts(of: $0.id) ?? success.binding.hosts.map(\.name)
+      }
+      let served: HostSet = HostSet(batches.map(Target.host), of: success)
+      return (run.batchHosts(of: id) ?? []).allSatisfy {
+        $0 == id.host || served.contains(.host($0), of: run)
+      }
+    }
   }
 }
 
