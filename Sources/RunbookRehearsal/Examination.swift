@@ -168,11 +168,14 @@ package struct Examination: Sendable {
   /// Finds `run once` actions that were restarted without an operator's decision.
   private mutating func judgeStarts(_ other: Rehearsal.Run) {
     let once = Set(rehearsal.test.answers.filter(\.runsOnce).map(\.step))
+    var purposes: [TaskID: Attempt.Purpose] = [:]
     for fact in other.facts {
       switch fact.event {
+      case .attemptStarted(let id, let attempt): purposes[id] = attempt.purpose
       case .retryScheduled(let id, _, .action) where once.contains(id.step):
         add(.startsAgain(id.step, "retry"))
-      case .doubtSettled(let id, .rerun, by: .runbook) where once.contains(id.step):
+      case .doubtSettled(let id, .rerun, by: .runbook)
+      where once.contains(id.step) && purposes[id] == .forward:
         add(.startsAgain(id.step, Decider.runbook.rawValue))
       default: break
       }
@@ -200,7 +203,7 @@ package struct Examination: Sendable {
       if !step.checks.isEmpty, !question.isDone { continue }
       if let printed = step.outputs.first(where: { $0.source == nil && $0.defaultValue == nil }) {
         add(.losesOutput(id.step, printed.name))
-      } else if step.checks.isEmpty {
+      } else if step.checks.isEmpty, !step.rerunIfInterrupted {
         add(.inDoubt(id.step))
       }
     }

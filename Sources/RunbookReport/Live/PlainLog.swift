@@ -333,6 +333,8 @@ package struct PlainLog: Sendable {
       line.append("  \(id.step): confirmed by \(by)" + (comment.map { ": " + $0 } ?? ""))
     case .denied(let id, let by, let comment):
       line.append("  \(id.step): denied by \(by)" + (comment.map { ": " + $0 } ?? ""))
+    case .doubtSettled(let id, _, .runbook) where self.state.index.step(id.step)?.rerunIfInterrupted == false:
+      line.append("  \(id.step)\(self.state.place([id])): starts again, since it is safe to repeat")
     case .doubtSettled(let id, let decision, let by):
       let words = decision == .accept ? "accepted as done" : "marked for rerun"
       line.append("  \(id.step)\(self.state.place([id])): \(words), by \(by.rawValue)")
