@@ -13,7 +13,7 @@ rolling db by 1 {
   step drain on db { run `touch ~/drained` rollback at end `rm ~/drained` }
   step stop on db {
     run `test ! -e ~/busy; live; rm -f ~/up`
-    rollback `live; cp ~/current ~/up`
+    rollback anytime `live; cp ~/current ~/up`
   }
   step switch on db { write "HOME/$host" { content "$version" } }
   step link on db {
@@ -124,7 +124,7 @@ def test_a_retried_local_action_does_not_hide_a_corrected_upload(desk):
     (host,) = desk.add_hosts("a")
     desk.write_steps(
         f"""step copy on db {{ upload "payload" to "{host.home}/copy" }}
-        step test {{ run `grep -q new "{host.home}/copy"` rollback `true` }}"""
+        step test {{ run `grep -q new "{host.home}/copy"` rollback anytime `true` }}"""
     )
     (desk.runbooks / "payload").write_text("old")
     desk.run(status=1)
@@ -220,7 +220,7 @@ def test_a_refused_resume_leads_back_into_a_phase_that_was_rolled_back(desk):
 step first on db { run `note first` rollback `note unfirst` }
 phase second {
   on failure rollback
-  step try on db { run `test -e ~/ready; note try` rollback `true` }
+  step try on db { run `test -e ~/ready; note try` rollback anytime `true` }
 }
 """)
     desk.run(status=1)

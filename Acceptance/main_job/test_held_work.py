@@ -45,7 +45,8 @@ def test_an_action_that_a_slow_shutdown_ends_is_not_rolled_back(desk):
     desk.kill_when((desk.runbooks / "waited").exists, "run", "work")
 
     boot.write_text("second\n")
-    desk.reprise("resume", "work")
+    assert "boot is in doubt" in desk.reprise("resume", "work", status=75)
+    desk.reprise("resume", "work", "--accept=boot")
     assert (desk.runbooks / "starts").read_text() == "x\n"
 
 

@@ -23,7 +23,7 @@ assert ada.send("GET", f"/enter/{token}").status == 303
 
 # One run of the server, and one of the standby.
 runs = [ada.start("job")]
-shell("runuser -l reprise -c 'reprise run job --queue'")
+shell("runuser -l reprise -c 'reprise run job --queue --override overlap'")
 runs.append(ada.items("/runs")[0])
 eventually(lambda: (HOME / "ran").exists() and (HOME / "ran").read_text() == "x\nx\n")
 owners = [ada.wait(run, lambda now: now.get("process"))["process"] for run in runs]

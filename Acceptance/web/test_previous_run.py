@@ -165,7 +165,7 @@ class PreviousRun(ConfiguredTest):
     def test_the_api_has_the_output_of_an_action_that_was_rolled_back(self):
         self.place.write(
             "work",
-            "on failure rollback step s { run `echo did; echo why >&2; false` rollback `echo undid` }",
+            "on failure rollback step s { run `echo did; echo why >&2; false` rollback anytime `echo undid` }",
         )
         self.serve()
         run = self.ada.wait(self.start("work"), "rolledBack")["run"]

@@ -161,8 +161,9 @@ class Schedules(ConfiguredTest):
 class TwoServers(ConfiguredTest):
     def test_each_due_time_starts_once_although_servers_are_killed(self):
         place, names = self.place, [f"s{number}" for number in range(8)]
-        place.write("work", ACT)
-        self.configure(rest="".join(daily(name, "work") for name in names))
+        for name in names:
+            place.write(name, ACT)
+        self.configure(rest="".join(daily(name, name) for name in names))
         self.serve()
         self.after_downtime(hours=1, schedules=len(names))
 

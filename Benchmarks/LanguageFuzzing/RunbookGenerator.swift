@@ -182,7 +182,7 @@ package struct RunbookGenerator {
         lines.append(line.isEmpty ? "" : "        " + line)
       }
       add(depth + 1, "```")
-      add(depth + 1, "rollback { run `undo` check `true` for 2s within 5s }")
+      add(depth + 1, "rollback anytime { run `undo` check `true` for 2s within 5s }")
       add(depth + 1, "retry count every 2s up to 1m timeout wait as \"postgres\"")
     default:
       add(depth + 1, "run `echo $reprise_step\(read)` no rollback \"prints\" if interrupted rerun")

@@ -226,6 +226,7 @@ package struct AdoptionReview: Sendable {
         let isDecided = isNamed(task.id, isGone: false)
         if startsAgain(task.id) || state.index.step(step)?.changesHost == false {
           adoption.rerun.append(renamed)
+          if state.keepsAction(of: task.id) { actingAgain.append(renamed) }
         } else if isDecided || changesOnlyChecks {
           isKept = true
           rechecked.append(renamed)

@@ -28,7 +28,7 @@ package struct RehearsalFinding: Hashable, Sendable {
   static func startsAgain(_ step: StepPath, _ cause: String) -> RehearsalFinding {
     RehearsalFinding(
       step: step, text: "it must not run twice, but `\(cause)` starts it again",
-      remedy: "remove `\(cause)`, and add a `check` that tells whether it was done")
+      remedy: "remove `\(cause)`, so that a person decides whether it runs again")
   }
 
   static func misleads(_ step: StepPath) -> RehearsalFinding {

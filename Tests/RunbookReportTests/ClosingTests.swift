@@ -205,7 +205,7 @@ import Testing
             Cause    web-1 rebooted while it ran
             Started  22:13:20
             Output   none
-            Check    the step has no check to verify it
+            Check    the step has no check
             Decide   reprise resume 7f3c --rerun install
                        undo it, whether or not it completed
                      reprise resume 7f3c --accept install

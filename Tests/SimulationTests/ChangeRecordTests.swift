@@ -327,9 +327,10 @@ struct ChangeRecordTests {
   @Test func theFailedUndoOfAFailedAttemptIsNamedAndStopsNothing() async throws {
     let first = "step first on db { run `first` rollback anytime `unfirst` }\n"
     world.fail("make a@db1", "remove a@db1", "healthy@db1")
-    let run = try world.simulate(first + Self.release("a"), hosts: 1)
+    let undo = "anytime `remove $version`"
+    let run = try world.simulate(first + Self.release("a", rollback: undo), hosts: 1)
     _ = try await run.drive()
-    try await adopt(first + Self.release("b"), in: run)
+    try await adopt(first + Self.release("b", rollback: undo), in: run)
     #expect(try await run.rollBack() == .ended(.rolledBack))
     #expect(world.log.suffix(3) == ["remove b@db1", "remove a@db1", "unfirst@db1"])
     #expect(await Remainder.all(in: run.state).map(\.task.step) == ["unpack"])

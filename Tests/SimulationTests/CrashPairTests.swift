@@ -126,7 +126,7 @@ struct CrashPairTests {
       .failed,
       """
       on failure continue
-      step one on db { run `bad` rollback `undo` }
+      step one on db { run `bad` rollback anytime `undo` }
       step two on db { run `two` rollback `undo` }
       step look on db { check `look` }
       """
@@ -140,7 +140,7 @@ struct CrashPairTests {
       step size { ask jobs: int "How many jobs?" }
       step stop on db { run `stop` rollback `start` }
       step link on primary when jobs > 0 { run `slow` point of no return "a test" }
-      step start on db { run `bad` rollback `stop` }
+      step start on db { run `bad` rollback anytime `stop` }
       """
     ),
     (
@@ -160,7 +160,7 @@ struct CrashPairTests {
       rolling db by 1, 50% {
         for name in ["a", "b"] {
           on failure continue
-          step load on db { run `bad` rollback `undo` }
+          step load on db { run `bad` rollback anytime `undo` }
         }
       }
       """
@@ -196,7 +196,7 @@ struct CrashPairTests {
         on failure continue up to 50%
         step find on db { output name from `app` }
         use drained(group: db)
-        step load on db { run `bad` rollback `undo` }
+        step load on db { run `bad` rollback anytime `undo` }
       }
       """
     ),

@@ -16,7 +16,7 @@ struct GeneratedRunTests {
     }
   }
 
-  @Test(arguments: [7802, 14099, 15168, 18368, 19118, 19206, 22887, 25421, 32772, 32906, 35123, 35609, 39883, 41138, 43819, 45913, 50881, 56406, 62490, 63734, 82813, 91839] as [UInt64])
+  @Test(arguments: [346, 7802, 14099, 15168, 18368, 19118, 19206, 22887, 25421, 32772, 32906, 35123, 35609, 39883, 41138, 43819, 45913, 50881, 56406, 62490, 63734, 82813, 91839] as [UInt64])
   func rareRunsEndAsTheyShould(seed: UInt64) async throws {
     #expect(try await Trial(GeneratedRunbook(seed: seed)).violations(.drawn(seed)) == [])
   }

@@ -137,7 +137,7 @@ struct LostHostTests {
     #expect(try await run.drive(options) == .ended(.succeeded))
   }
 
-  @Test func anOverrideWaivesOnlyAMissedStepThatWasShown() async throws {
+  @Test func anOverrideWaivesTheStepThatTheOfferHasNamed() async throws {
     let world = ChangingWorld()
     let run = try world.simulate(
       """
@@ -149,9 +149,10 @@ struct LostHostTests {
     _ = try await run.drive()
     var options = ResumeOptions(without: ["db2"])
     options.overrides = [.missedStep]
-    #expect(try await run.drive(options) == .ended(.failed))
-    #expect(world.log == [])
+    #expect(await HostlessSteps(run.state).shown(leaving: []) == [])
+    #expect(await HostlessSteps(run.state).shown(leaving: ["db2"]) == ["backup"])
     #expect(try await run.drive(options) == .ended(.succeeded))
+    #expect(world.log == ["wipe@local"])
   }
 
   @Test(arguments: ["db1", "db3"], [true, false])

@@ -75,7 +75,7 @@ struct AdviceTests {
       runbook fails {
         input word: string
         on failure rollback
-        step a { run `test "$word" = "it's"; exit 3` rollback `true` }
+        step a { run `test "$word" = "it's"; exit 3` rollback anytime `true` }
       }
       """)
     let failed = try await place.shell("\"$reprise\" run other/fails.runbook --input \"word=it's\"")

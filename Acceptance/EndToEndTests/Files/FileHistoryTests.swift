@@ -123,7 +123,7 @@ struct FileHistoryTests {
       #"step set { write "HERE/f" { line "a=1" } check `test -e HERE/ok` }"#,
       #"""
       echo base > f; ends 1 run work; printf 'base\nmine\n' > f; touch ok
-      ends 0 resume; ends 75 rollback work --yes; has f 'base\nmine\na=1\n'
+      ends 0 resume --rerun set; ends 75 rollback work --yes; has f 'base\nmine\na=1\n'
       ends 0 resume --rerun set; has f 'base\n'; grep -r mine "$kept"
       """#)
   }
@@ -140,7 +140,7 @@ struct FileHistoryTests {
       #"""
       mkdir new live; echo new > new/f; echo old > live/f
       ends 1 run work; echo mine > live/f; touch ok
-      ends 75 resume; grep 'live/f was changed' said; ends 75 resume; has live/f 'mine\n'
+      ends 75 resume --rerun put; grep 'live/f was changed' said; ends 75 resume; has live/f 'mine\n'
       ends 0 resume \#(decision) put; has live/f '\#(decision == "--rerun" ? "new" : "mine")\n'
       "$reprise" rollback work --yes < /dev/null || ends 0 resume --rerun put
       has live/f 'old\n'; grep -r mine "$kept"

@@ -24,8 +24,8 @@ struct ReportTests {
       testDescription: "rolled back", status: 1, told: "↩ rolled back",
       body: """
         on failure rollback
-        step a on all { run `echo x > "$marks/a"` rollback `rm "$marks/a"` }
-        step b on all { run `exit 3` rollback `true` }
+        step a on all { run `echo x > "$marks/a"` rollback anytime `rm "$marks/a"` }
+        step b on all { run `exit 3` rollback anytime `true` }
         """),
   ]
 
@@ -76,7 +76,7 @@ struct ReportTests {
         input fails = false
         report "$marks/guide.md" section "work" on all
         on failure rollback
-        step a on all { run `test "$fails" = false` rollback `true` }
+        step a on all { run `test "$fails" = false` rollback anytime `true` }
         """)
       try site.write("marks/guide.md", file)
       for arguments in [[], ["--input", "fails=true"], []] {

@@ -160,7 +160,7 @@ extension Form {
 
   /// An action that counts itself and whose rollback counts itself.
   static func undoable(_ name: String, _ more: String = "") -> String {
-    "step \(name) on all { run `\(count(name))\(more)` rollback `\(count("undone-" + name))` }"
+    "step \(name) on all { run `\(count(name))\(more)` rollback anytime `\(count("undone-" + name))` }"
   }
 
   /// `on failure` and what is undone.

@@ -9,10 +9,10 @@ struct ForeignOutputTests {
       """
       first of {
         phase x {
-          step a { run `echo made` output id = "none" rollback `echo "a $id" >> HERE/log` }
+          step a { run `echo made` output id = "none" rollback anytime `echo "a $id" >> HERE/log` }
           step verify { check `false` }
         }
-        phase y { step b { run `false` output id = "none" rollback `echo "b $id" >> HERE/log` } }
+        phase y { step b { run `false` output id = "none" rollback anytime `echo "b $id" >> HERE/log` } }
       }
       """,
       #"ends 1 run work; ends 0 rollback work; has log 'a made\nb none\n'"#)
@@ -22,8 +22,8 @@ struct ForeignOutputTests {
     try await Workplace().expect(
       """
       first of {
-        phase x { step a { run `false` output id rollback `echo "a $id" >> HERE/log` } }
-        phase y { step b { run `echo made` output id = "none" rollback `echo "b $id" >> HERE/log` } }
+        phase x { step a { run `false` output id rollback anytime `echo "a $id" >> HERE/log` } }
+        phase y { step b { run `echo made` output id = "none" rollback anytime `echo "b $id" >> HERE/log` } }
       }
       """,
       #"ends 0 run work; has log 'a none\n'"#)
@@ -54,7 +54,7 @@ struct ForeignOutputTests {
 
   @Test func theSecretOutputOfAnUndoneAlternativeBlocksNothing() async throws {
     func step(_ name: String, _ action: String) -> String {
-      #"step \#(name) { run `\#(action)` output id = "none" from `: "$token"; echo secret-of-\#(name)` rollback `echo "$id" >> HERE/log` }"#
+      #"step \#(name) { run `\#(action)` output id = "none" from `: "$token"; echo secret-of-\#(name)` rollback anytime `echo "$id" >> HERE/log` }"#
     }
     try await Workplace().expect(
       """

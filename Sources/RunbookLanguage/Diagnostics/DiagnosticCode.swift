@@ -404,6 +404,13 @@ extension DiagnosticCode {
     version. The new one is `$1`: write `nginx -t -c "$1"`, not `nginx -t`. To test the installed \
     file instead, use the step's `apply` or `check`.
     """,
+    .rollbackAsks:
+      """
+    An action may fail because its result is already there, as `createdb` does, and then its \
+    rollback destroys what the run never made. So such a rollback waits for a person. Give the \
+    step the `unless` or `require` that its rollback assumes, or write `rollback anytime` if that \
+    code is safe however far the action got.
+    """,
     .askForm:
       """
     `ask` reads one string, int, bool or duration from a person and involves no host. Checks, \

@@ -80,7 +80,8 @@ package enum PlantedBug: Sendable, CaseIterable {
         "output \($0.1) = \"\" from"
       }
     case .dropsRollbacks:
-      text = sources.model.text(setting).replacing(#/rollback `[^`]*`/#, with: "no rollback \"a\"")
+      text = sources.model.text(setting).replacing(
+        #/rollback (?:anytime )?`[^`]*`/#, with: "no rollback \"a\"")
     default: return command
     }
     sources.compiled = try sources.model.compile(setting, limit: sources.limit, text: text)

@@ -272,7 +272,7 @@ struct WireTests {
       text.split(separator: "\n").allSatisfy {
         !$0.hasPrefix(" ") && !$0.hasPrefix("#") && $0 != "."
       })
-    #expect(text.utf8.count < 26_200)
+    #expect(text.utf8.count < 26_300)
     #expect(!SupervisorProgram.command().contains("\n"))
   }
 

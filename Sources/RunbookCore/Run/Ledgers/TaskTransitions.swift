@@ -209,8 +209,10 @@ extension TaskState {
     case (.rerun, .ended), (.rerun, .pausing): break
     case (.rerun, _):
       phase = .toCome
-      // A rerun by `if interrupted rerun` counts towards `retry`; a person's rerun resets the count.
-      if case .person = decider { (attemptsInSeries, rechecks) = (0, 0) }
+      // A rerun by `if interrupted rerun` counts towards `retry`; any other rerun resets the count.
+      if decider != .runbook || step?.rerunIfInterrupted != true {
+        (attemptsInSeries, rechecks) = (0, 0)
+      }
     // A task that was in doubt because its host did not answer is back in flight after a takeover.
     case (.accept, .inDoubt), (.accept, .polling(_, .settling)), (.accept, .inFlight):
       phase = .polling(since: time, .accepted(by: by))

@@ -102,8 +102,8 @@ struct DecisionText {
       return (
         words("Check again", "Revérifier"),
         words(
-          "Resumes, and stops again unless the host or a check settles the doubt.",
-          "Reprend, et s'arrête de nouveau si ni l'hôte ni un contrôle ne lève le doute.")
+          "Resumes, and stops again unless the host can tell how the action ended.",
+          "Reprend, et s'arrête de nouveau si l'hôte ne sait pas comment l'action s'est terminée.")
       )
     }
     if state.corrections.rewind != nil {
