@@ -61,8 +61,8 @@ struct LastLineTests {
       "work",
       """
         on failure rollback
-        step one { run `true` rollback `true` }
-        step two { run `echo no space left >&2; exit 3` rollback `true` }
+        step one { run `true` rollback anytime `true` }
+        step two { run `echo no space left >&2; exit 3` rollback anytime `true` }
       """)
     let failed = try await place.reprise("run", "work")
     #expect(failed.status == 1)

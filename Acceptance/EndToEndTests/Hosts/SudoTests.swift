@@ -92,7 +92,7 @@ struct SudoTests {
         as "root"
         step copy on all { upload "payload" to "\(host)/work/file" }
         step move on all { stash "\(host)/work/log" to "\(host)/aside" }
-        step hang on all { run `echo $$ >\(host)/pid; exec sleep 120` rollback `true` }
+        step hang on all { run `echo $$ >\(host)/pid; exec sleep 120` rollback anytime `true` }
         """)
       let environment = isSecret ? right : ["REPRISE_SUDO_PASSWORD": Site.sudoPassword]
       let flag = isSecret ? [] : ["--ask-sudo-password"]

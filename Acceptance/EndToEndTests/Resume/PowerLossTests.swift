@@ -26,7 +26,7 @@ struct PowerLossTests {
   ]
 
   /// The gate is passed when a copy of the hosts' state was taken. Of the three hosts the third has a
-  /// check that holds; of the others nothing can tell.
+  /// check that holds, which settles nothing.
   private static let runbook = """
       step before on all { run `echo x >> "$marks/before.$host"` no rollback "a test" }
       step gate {
@@ -77,23 +77,23 @@ struct PowerLossTests {
       let first = try await loss.engineDiesToo ? site.reprise("resume") : process.wait()
       for stopped in [first, try await site.reprise("resume")] {
         #expect(stopped.status == 75, "\(stopped.text) \(stopped.errorText)")
-        for host in ["h1", "h2"] {
+        for host in site.hosts {
           #expect(stopped.text.contains("work on \(host): unknown whether it completed"))
           #expect(stopped.text.contains("--rerun work@\(host)"), "\(stopped.text)")
           #expect(stopped.text.contains("--accept work@\(host)"), "\(stopped.text)")
         }
-        #expect(!stopped.text.contains("work on h3: unknown whether"), "its check passes")
+        #expect(stopped.text.contains("passes, but can't show that it finished"), "\(stopped.text)")
         #expect(stopped.text.contains("rebooted"), "\(stopped.text)")
         #expect(site.hosts.allSatisfy { site.mark("work.\($0)") == "x\n" })
         #expect(site.mark("after.h1") == nil)
       }
 
-      let accepted = try await site.reprise("resume", "--accept", "work@h1")
+      try site.write("marks/mended", "")
+      let accepted = try await site.reprise("resume", "--accept", "work@h1", "--accept", "work@h3")
       #expect(accepted.status == 75, "\(accepted.text) \(accepted.errorText)")
       #expect(!accepted.text.contains("work on h1: unknown whether"), "\(accepted.text)")
       #expect(accepted.text.contains("work on h2: unknown whether"), "\(accepted.text)")
       #expect(site.mark("work.h2") == "x\n")
-      try site.write("marks/mended", "")
       let again = try await site.reprise("resume", "--rerun", "work@h2")
       #expect(again.status == 0, "\(again.text) \(again.errorText)")
       for host in site.hosts {

@@ -22,10 +22,11 @@ struct RestoredTests {
   @Test func whatEachAttemptHasMadeIsRemoved() async throws {
     try await Workplace().expect(
       """
-      step start { run `mktemp HERE/made/XXXXXX` output id check `test -e HERE/healthy` rollback `rm "$id"` retry 2 }
+      step start { run `mktemp HERE/made/XXXXXX` output id check `test -e HERE/healthy` rollback `rm "$id"` }
       """,
       """
-      mkdir made; ends 1 run work; touch healthy; ends 0 resume; [ "$(ls made | wc -l)" = 3 ]
+      mkdir made; ends 1 run work; ends 1 resume --rerun start; touch healthy; ends 0 resume --rerun start
+      [ "$(ls made | wc -l)" = 3 ]
       ends 0 rollback work; grep 'is rolled back' said; rmdir made
       """)
   }
@@ -61,7 +62,7 @@ struct RestoredTests {
       }
       """,
       """
-      export TOKEN=a-long-token; mkdir made; ends 1 run work; touch healthy; ends 0 resume
+      export TOKEN=a-long-token; mkdir made; ends 1 run work; touch healthy; ends 0 resume --rerun start
       ends 0 rollback work; grep 'is partly rolled back' said; grep 'attempt 1' said; [ "$(ls made | wc -l)" = 1 ]
       """)
   }
@@ -239,7 +240,7 @@ struct RestoredTests {
       rm -rf $start; mkdir $start; trap 'rm -rf $start' EXIT; cd $start
       tar -xzf '\(Repository.endToEndTests)/Fixtures/stored/retried/f26babda.tar.gz'
       export XDG_STATE_HOME=$start/supervisor; touch healthy
-      ends 0 resume work --state state; [ "$(ls app | grep -c pid)" = 3 ]
+      ends 0 resume work --rerun start --state state; [ "$(ls app | grep -c pid)" = 3 ]
       # That release has read no output before a retry.
       ends 0 rollback work --yes --state state; grep 'is partly rolled back' said; grep 'attempt 1' said
       [ "$(ls app | grep -c pid)" = 1 ]; [ ! -e app/v1 ]

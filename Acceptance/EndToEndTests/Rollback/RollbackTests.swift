@@ -12,14 +12,14 @@ struct RollbackTests {
       "made",
       """
       run `mkdir "$marks/$host/made"; test "$failing" != made`
-      rollback `rm -rf "$marks/$host/made"`
+      rollback anytime `rm -rf "$marks/$host/made"`
       """
     ),
     (
       "appended",
       """
       run `echo more >> "$marks/$host/old"; test "$failing" != appended`
-      rollback `sed -i '$d' "$marks/$host/old"`
+      rollback anytime `sed -i '$d' "$marks/$host/old"`
       """
     ),
     ("file", #"write "$marks/$host/file" { content "new\n" mode "0600" }"#),
@@ -29,7 +29,7 @@ struct RollbackTests {
       "refilled",
       """
       run `echo new > "$marks/$host/data/one"; test "$failing" != refilled`
-      rollback `rm -f "$marks/$host/data/one"`
+      rollback anytime `rm -f "$marks/$host/data/one"`
       """
     ),
     ("kept", #"run `echo "$host" >> "$marks/../kept"` no rollback "only a note""#),
@@ -40,10 +40,10 @@ struct RollbackTests {
       "moved",
       """
       run `mv "$marks/$host/binary" "$marks/$host/moved"; test "$failing" != moved`
-      rollback `test ! -e "$marks/$host/moved" || mv "$marks/$host/moved" "$marks/$host/binary"`
+      rollback anytime `test ! -e "$marks/$host/moved" || mv "$marks/$host/moved" "$marks/$host/binary"`
       """
     ),
-    ("last", #"run `test "$failing" != last` rollback `true`"#),
+    ("last", #"run `test "$failing" != last` rollback anytime `true`"#),
   ]
 
   /// The files are back by then, and nothing is kept of them any more.

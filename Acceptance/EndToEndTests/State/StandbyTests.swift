@@ -41,7 +41,7 @@ struct StandbyTests {
       defer { for one in lost { one.machine.end() } }
       for (number, moment) in moments.enumerated() {
         let machine = try Machine(
-          "m\(number)", site, ["run", "work", "--input", "id=\(number)"], state)
+          "m\(number)", site, ["run", "work", "--input", "id=\(number)", "--override", "overlap"], state)
         lost.append((machine, Machine.Accident.allCases[number % 3], Date()))
         let isThere = await waitUntil(.seconds(60)) {
           site.marks.count { $0.hasPrefix("\(number).") } > moment

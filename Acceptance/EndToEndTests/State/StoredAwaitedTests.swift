@@ -13,7 +13,9 @@ struct StoredAwaitedTests {
     let shown = try await place.reprise("show", "work").text
     #expect(shown.contains("web was left behind") && shown.contains("it gave up"), "\(shown)")
     _ = try await place.shell("touch \(directory)/ready")
-    #expect(try await place.reprise("resume", "work", "--override", "reinstalled-host").status == 0)
+    let held = try await place.reprise("resume", "work", "--override", "reinstalled-host")
+    #expect(held.status == 1 && held.text.contains("`look` had no host left"), "\(held.text)")
+    #expect(try await place.reprise("resume", "work", "--override", "missed-step").status == 0)
     #expect(try await place.shell("cat \(directory)/mark").text == "done\n")
   }
 }

@@ -55,9 +55,6 @@ struct ScriptFileTests {
     #expect(try await place.reprise("allow", "work").status == 0)
     let failed = try await place.reprise("run", "work")
     #expect(failed.status == 1 && failed.text.contains("nobody first"), "\(failed.text)")
-    #expect(
-      try await place.reprise("history", "work", "--events", "--json").text
-        .contains(#""feature":"directories""#))
     let copy = try String(contentsOfFile: place.directory + "/runbooks/copy", encoding: .utf8)
     #expect(FileManager.default.fileExists(atPath: copy + "/tool/word.py"))
 

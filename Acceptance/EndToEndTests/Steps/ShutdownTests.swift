@@ -4,8 +4,8 @@ import Testing
 
 @Suite("An action that a shutdown ends")
 struct ShutdownTests {
-  @Test(arguments: [("check `true`", 0), ("check `false`", 75)])
-  func isNotStartedAgainAfterTheReboot(_ check: String, _ status: Int) async throws {
+  @Test(arguments: ["check `true`", "check `false`"])
+  func isNotStartedAgainAfterTheReboot(_ check: String) async throws {
     let place = try Workplace()
     try place.writeRunbook(
       "work", "step boot { run `echo x >> starts; kill -TERM $$` \(check) no rollback \"a test\" }")
@@ -15,7 +15,7 @@ struct ShutdownTests {
       echo first > boot; "$reprise" run work
       echo second > boot; "$reprise" resume work
       """)
-    #expect(result.status == status, "\(result.text)")
+    #expect(result.status == 75, "\(result.text)")
     #expect(try await place.shell("cat runbooks/starts").text == "x\n")
     #expect(try await place.reprise("history", "work").text.ranges(of: "rebooted").count == 1)
   }
@@ -43,7 +43,7 @@ struct ShutdownTests {
       echo first > boot; sh -c 'echo $$ > runbooks/pid; exec "$0" run work' "$reprise"
       echo second > boot; "$reprise" resume work
       """)
-    #expect(result.status == 0, "\(result.text)")
+    #expect(result.status == 75 && result.text.contains("boot is in doubt"), "\(result.text)")
     #expect(try await place.shell("cat runbooks/starts").text == "x\n")
     let events = try await place.reprise("history", "work", "--events", "--json").text
     #expect(events.contains(#""shuttingDown":true"#))

@@ -162,7 +162,7 @@ struct WholeOutputTests {
         """
           step clean on all {
             run `echo x >> "$marks/ran"; rm -rf "\(site.stateHome)/made"; exit \(status)`
-            rollback `echo x >> "$marks/undone"`
+            rollback anytime `echo x >> "$marks/undone"`
           }
           step after on all { run `echo x >> "$marks/after"` no rollback "a test" }
           on failure rollback
