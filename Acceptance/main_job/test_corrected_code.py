@@ -138,7 +138,8 @@ def test_a_typo_in_both_action_and_rollback_has_a_way_out(desk):
 
 def test_going_back_to_a_rolled_back_phase_offers_the_edit(desk):
     desk.write(
-        "work", "phase p { on failure rollback step s { run `tuoch made` rollback anytime `rm -f made` } }"
+        "work",
+        "phase p { on failure rollback step s { run `tuoch made` rollback anytime `rm -f made` } }",
     )
     screen = desk.reprise("run", "work", status=1)
     edit(desk, "tuoch", "touch")

@@ -115,6 +115,8 @@ def test_check_warns_once_about_an_inventory_that_runbooks_share(desk):
 
 
 def test_a_resume_that_has_rolled_back_offers_no_edit_at_its_end(desk):
-    steps = 'on failure rollback step a { confirm "Go?" } step s { run `%s` rollback anytime `true` }'
+    steps = (
+        'on failure rollback step a { confirm "Go?" } step s { run `%s` rollback anytime `true` }'
+    )
     screen(desk, steps % "false", status=75)
     assert screen(desk, steps % "true", "resume", "--yes", status=1).count(" --adopt") == 1

@@ -80,10 +80,12 @@ class Collisions(ServedTest):
         self.finish()
         self.follow_advice(refusal)
         self.assertEqual(self.log(), ["start", "end"])
-        self.assertEqual([(first, "succeeded")], [(r["run"], r["state"]) for r in self.place.runs()])
+        self.assertEqual(
+            [(first, "succeeded")], [(r["run"], r["state"]) for r in self.place.runs()]
+        )
 
     def test_an_action_that_has_ended_since_is_no_obstacle(self):
-        self.write_migration("on web where name == \"a\"")
+        self.write_migration('on web where name == "a"')
         self.interrupt(by=signal.SIGKILL)
         self.finish()
         eventually(lambda: "error" not in self.place.reprise("run", "work", status=None))

@@ -15,7 +15,8 @@ class Pages(ServedTest):
     def test_the_log_has_every_attempt_after_a_rollback(self):
         place = self.place
         place.write(
-            "work", "step s { run `echo try$reprise_attempt; false` rollback anytime `echo undone` }"
+            "work",
+            "step s { run `echo try$reprise_attempt; false` rollback anytime `echo undone` }",
         )
         place.reprise("run", "work", status=1)
         place.reprise("resume", status=1)

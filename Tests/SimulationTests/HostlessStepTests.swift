@@ -14,7 +14,8 @@ struct HostlessStepTests {
   private static let backup: String = "run `backup` rollback anytime `-backup`"
   private static let migrate: String =
     " step migrate on primary { run `migrate` rollback anytime `-migrate` }"
-  private static let install: String = "step install on db { run `install` rollback anytime `-install` } "
+  private static let install: String =
+    "step install on db { run `install` rollback anytime `-install` } "
   private let world: ChangingWorld = ChangingWorld()
 
   private var hasMigrated: Bool { world.log.contains("migrate@db1") }
@@ -106,7 +107,8 @@ struct HostlessStepTests {
     #expect(end == .ended(.succeeded) && world.log == ["migrate@db1"])
   }
 
-  private static let restart: String = "step restart on web { run `restart` rollback anytime `-restart` }"
+  private static let restart: String =
+    "step restart on web { run `restart` rollback anytime `-restart` }"
 
   private func foreseen(_ steps: String, limit: Set<String>) throws -> [StepPath] {
     let runbook: TestRunbook = try TestRunbook(
@@ -117,7 +119,8 @@ struct HostlessStepTests {
   }
 
   @Test(arguments: [
-    "require `others-are-up`", #"confirm "Restart?""#, "run `drain` rollback at end anytime `enable`",
+    "require `others-are-up`", #"confirm "Restart?""#,
+    "run `drain` rollback at end anytime `enable`",
     "unless `drained` run `drain` rollback anytime `enable`",
   ])
   func aLimitIsKnownToSkipTheStepBeforeAnythingRuns(_ body: String) throws {

@@ -106,7 +106,8 @@ struct ReconciliationTests {
   }
 
   @Test func noHostJoinsAFinishedScopeThatItsFailureWouldUndo() async throws {
-    let body = "phase p { on failure rollback step t on db { run `t` rollback anytime `-t` } } " + Self.step
+    let body =
+      "phase p { on failure rollback step t on db { run `t` rollback anytime `-t` } } " + Self.step
     let run = try await failed(body)
     let review = try await run.review(
       body, hosts: ["db1", "db2", "db3", "db4"], accept: ["t", "s"])

@@ -57,7 +57,8 @@ struct RediscoveryTests {
 
   @Test func aFailedStepMovesEvenIfTheOldLeaderIsDown() async throws {
     let cluster = Cluster()
-    let simulation = try cluster.simulate("step a on primary { run `bad` rollback anytime `-a $leader` }")
+    let simulation = try cluster.simulate(
+      "step a on primary { run `bad` rollback anytime `-a $leader` }")
     #expect(try await simulation.drive() == .ended(.failed))
     cluster.elect("db2")
     simulation.fleet.setReachable("db1", false)

@@ -32,7 +32,8 @@ struct RerunRollbackTests {
       let steps =
         (isEdited && addsStep ? step("prepare", "unprepare") : "")
         + (drains
-          ? "step drain on db { run `drain \(unit) -` rollback at end anytime `undrain \(unit) -` }\n" : "")
+          ? "step drain on db { run `drain \(unit) -` rollback at end anytime `undrain \(unit) -` }\n"
+          : "")
         + step("fetch", "unfetch", "$version") + step("stop", "up")
         + step("swap", "unswap", "$version")
         + "step probe on db { check `probe \(unit) - \(isEdited ? "again" : "once")` }\n"

@@ -12,7 +12,8 @@ struct StrandedHostTests {
   /// `stop` fails on db1.
   private func failedRun(_ body: String, alsoFailing others: String...) async throws -> Simulation {
     let text = ["stop", "backup", "wipe"].reduce(body) {
-      $0.replacing($1.uppercased(), with: "step \($1) on db { run `\($1)` rollback anytime `-\($1)` }")
+      $0.replacing(
+        $1.uppercased(), with: "step \($1) on db { run `\($1)` rollback anytime `-\($1)` }")
     }
     // A change may follow a step that has lost the only host of an `optional` group.
     let second = text.contains("on second") ? #"hosts second optional is "db2" "# : ""
@@ -79,13 +80,19 @@ struct StrandedHostTests {
       ["db2", "db3"]
     ),
     ("input full = false\nphase p { STOP phase q when full { BACKUP } }", ["db2", "db3"]),
-    ("phase p { STOP step tell { run `tell` rollback anytime `-` on failure continue } }", ["db2", "db3"]),
+    (
+      "phase p { STOP step tell { run `tell` rollback anytime `-` on failure continue } }",
+      ["db2", "db3"]
+    ),
     (
       "STOP phase p { rolling db by 1 { step tell { run `tell` rollback anytime `-` } BACKUP } }",
       ["db2", "db3"]
     ),
     (#"phase p { STOP step move on second { run `move` rollback anytime `-` } }"#, ["db3"]),
-    ("parallel { step drain on db { run `out` rollback at end anytime `in` } STOP }", ["db2", "db3"]),
+    (
+      "parallel { step drain on db { run `out` rollback at end anytime `in` } STOP }",
+      ["db2", "db3"]
+    ),
     ("rolling db by 2 { STOP }", ["db2"]),
     (
       "rolling db by 2 { on failure continue up to 2\nphase p { STOP step tell { check `tell` } } }",

@@ -81,7 +81,8 @@ extension Safeguard {
     case "accept", "rerun", "skip-rollback", "rewind": [.laterRuns] + collisions + calendar
     case "exec": [.overlap] + calendar
     case "resume": allCases
-    case "rollback": [.reinstalledHost, .replacedHost, .rollbackLock, .lostCopy, .laterRuns] + collisions
+    case "rollback":
+      [.reinstalledHost, .replacedHost, .rollbackLock, .lostCopy, .laterRuns] + collisions
     default: []
     }
   }

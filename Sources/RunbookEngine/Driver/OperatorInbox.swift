@@ -128,7 +128,9 @@ final class OperatorInbox {
         let hasWaited =
           answeredFromOptions.remove(id) == nil && run.state.questions(of: id.instance).isEmpty
         if hasWaited, run.state.looksAgainAfterWait { run.record(.waitEnded) }
-        if run.state.questions(of: id.instance).isEmpty { needsAdmission = context.options.blackout != nil }
+        if run.state.questions(of: id.instance).isEmpty {
+          needsAdmission = context.options.blackout != nil
+        }
         if hasWaited { hasWaitedForPerson = true }
       } else if let request {
         refusedRequests.append(request)
@@ -148,7 +150,9 @@ final class OperatorInbox {
   /// Stops the run unless it may go on. The answer and the stop are committed together.
   nonisolated(nonsending) func admit() async {
     defer { (needsAdmission, hasWaitedForPerson) = (false, false) }
-    guard run.end == nil, let blackout = await context.options.blackout?(run.state, hasWaitedForPerson) else { return }
+    guard run.end == nil,
+      let blackout = await context.options.blackout?(run.state, hasWaitedForPerson)
+    else { return }
     run.leave(.blackout(blackout))
   }
 

@@ -87,7 +87,8 @@ struct RequestFailure {
     case .notAsked: (.conflict, "notAsked", "That task is not waiting for an answer.")
     case .expired: (.conflict, "notAsked", "The time to answer that question has ended.")
     case .notApprover: (.forbidden, "notApprover", "You are not an approver for that question.")
-    case .blackout(let blackout): (.conflict, blackout.isAboutOtherRuns ? "collision" : "blackout", blackout.refusal)
+    case .blackout(let blackout):
+      (.conflict, blackout.isAboutOtherRuns ? "collision" : "blackout", blackout.refusal)
     case .lacks(let role): (.forbidden, "forbidden", role.lack)
     case .laterRuns(let ids): (.conflict, "laterRuns", Blackout(laterRuns: ids).refusal)
     case .forbiddenPath(let reason): (.conflict, "invalidValue", reason)

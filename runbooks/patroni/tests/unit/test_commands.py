@@ -22,7 +22,8 @@ def test_each_call_is_in_the_table():
     calls = []
     for file in [*HOME.rglob("*.runbook"), *HOME.glob("lib/*.sh")]:
         text = file.read_text()
-        own = re.findall(r"rollout_program=(\w+)", text) or ["add", "remove"]
+        callers = ["restart"] if file.name == "rollout.sh" else ["add", "remove"]
+        own = re.findall(r"rollout_program=(\w+)", text) or callers
         calls += [
             (own, one)
             for one in re.findall(r'(?:rollout|roll|with_installation) "[$\w]*" (\w+)', text)
