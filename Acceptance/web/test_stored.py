@@ -71,4 +71,8 @@ class Stored(unittest.TestCase):
 
 @pytest.mark.usefixtures("postgres")
 class StoredInPostgres(Stored):
-    pass
+    def test_a_rollback_of_version_4_still_waits_for_its_decision(self):
+        place = self.place()
+        load(place, self.database, FIXTURES / "done/2.0.pgsql")
+        self.assertIn("--skip-rollback create", place.reprise("show", "decided"))
+        self.assertIn("--rerun convert", place.reprise("show", "cents"))
