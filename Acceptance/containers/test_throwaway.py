@@ -88,7 +88,7 @@ def test_an_action_that_claims_so_is_repeated(bench):
         step tell { run `echo starting` no rollback "a message" }
         step start on web { run `touch /dev/shm/on` rollback `true` }
         step s on web { check `test -e /dev/shm/on` }""",
-        """first of { phase one { step try on web { run `false` rollback `true` } }
+        """first of { phase one { step try on web { run `false` rollback anytime `true` } }
           phase two { step next on web { run `true` rollback `true` } } }
         step s on web { run `exit 3` rollback `true` }""",
     ],
