@@ -26,11 +26,11 @@ extension Form {
         \(step("b"))
         """),
     Form(
-      name: "retry after a failed check", after: ["a.*": "x\nx\n"],
+      name: "retry after a failed check", after: ["a.*": "x\n", "failed.*": "x\n"],
       body: """
         step a on all {
           run `\(count("a"))`
-          check `test "$(wc -l < "$marks/a.$host")" -ge 2`
+          check `test -e "$marks/failed.$host" || { \(count("failed")); exit 1; }`
           retry 3
           no rollback "a test"
         }
