@@ -119,7 +119,7 @@ struct InterruptedChangeTests {
       """
       step find { output leader from `leader` lasting }
       hosts primary in db from output leader
-      step add on primary { unless `has` run `make` check `healthy` rollback `remove` retry 3 every 1m }
+      step add on primary { unless `has` run `make` check `healthy` rollback `remove` retry 3 every 1m if interrupted rerun }
       """, hosts: 2)
     let retries = Mutex(0)
     await run.journal.setWatch { [world] _, entries in
