@@ -26,7 +26,8 @@ struct ActionWitness: Sendable {
       standing.filter { site, all in
         guard let last = all.last, let step = runbook.step(site.step) else { return false }
         let hasCheck = step.isChecked || step.has(.expressionCheck)
-        let isMended = last.status != nil && step.has(.unless) && hasCheck
+        let hasUnless = step.has(.unless) || step.has(.unlessExpression)
+        let isMended = last.status != nil && hasUnless && hasCheck
         return last.status != 0 && !isMended && !accepted.contains(site.step)
       }.keys)
   }

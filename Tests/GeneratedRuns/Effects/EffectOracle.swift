@@ -73,7 +73,10 @@ struct EffectOracle {
       !has($0.step, .partialRollback) && !past.troubled.contains($0)
     }
     let skipped = changed.skipped.filter {
-      !past.skipped.contains($0.step) && hosts.contains($0.host ?? hosts[0])
+      // The temporary change of a batch stays in place if its host was left behind.
+      let mayStayDrained = hosts.count < 2 && !$0.batch.isEmpty && has($0.step, .atEnd)
+      return !past.skipped.contains($0.step) && hosts.contains($0.host ?? hosts[0])
+        && !mayStayDrained
     }
     return (steps + (remainders + skipped).map(\.description)).map {
       "\($0) is named as not undone, for no reason"
