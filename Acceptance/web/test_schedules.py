@@ -68,6 +68,23 @@ class Schedules(ConfiguredTest):
         self.assertEqual(eventually(self.acted), ["schedule forced staging"])
         self.assertEqual(len({m["id"] for m in self.chat.messages}), len(self.chat.messages))
 
+    def test_two_schedules_of_one_runbook_take_turns(self):
+        self.place.write(
+            "work",
+            'secret token from command `echo start >> starts; echo a-long-secret`\n'
+            'step act { run `: "$token"; echo in >> acted; until test -e go; do sleep 0.1; done; echo out >> acted` no rollback "a test" }',
+        )
+        self.configure(rest=daily("one", "work") + daily("two", "work"))
+        self.serve()
+        self.after_downtime(hours=1, schedules=2)
+        self.serve()
+        starts = self.place.directory / "starts"
+        starts.touch()
+        eventually(lambda: len(starts.read_text().split()) > 4 or self.not_started())
+        (self.place.runbooks / "go").touch()
+        eventually(lambda: len(self.acted()) == 4 or self.not_started())
+        self.assertEqual((self.acted(), self.not_started()), (["in", "out", "in", "out"], []))
+
     def test_while_the_previous_run_is_open(self):
         self.place.write("work", ASK)
         for night, minutes in enumerate((9, 5), 1):

@@ -9,7 +9,7 @@ import RunbookReport
 @MainActor struct DueTimes {
   let schedule: Schedule
   let store: any RunStore
-  /// Returns once the key has a run or a record.
+  /// Returns once the key has a run or a record. It throws a blackout while another run of the runbook is at work.
   let start: (StartKey) async throws -> Void
   let record: (NotStarted, StartKey) async throws -> Void
   /// Returns once the run has an owner that closes it.
@@ -54,7 +54,13 @@ import RunbookReport
         }
       } else {
         switch try await PreviousRun(of: schedule, due: due, in: store) {
-        case .harmless: try await start(key)
+        case .harmless:
+          do {
+            try await start(key)
+          } catch RunControl.Refusal.blackout(let collision) {
+            if now + 10_000 < deadline(of: due) { return now + 3000 }
+            try await record(NotStarted(.refused, reason: collision.reason), key)
+          }
         case .idle(let run): try await close(run)
         case .beingClosed: return now + 1000
         case .holds(let run, let reason):

@@ -10,6 +10,8 @@ extension RunCommand {
     guard scheduled || isUnattended(error) else { return }
     // Trouble with the state is no refusal: a schedule tries again.
     if case .journal = error, !error.isForAnotherRun { return }
+    // So it does if another run is at work, since that will end by itself.
+    if scheduled, case .collision(let collision) = error, collision.cause == .atWork { return }
     let start = StartRecord(
       chosen.name, in: chosen.place.directory, environment: chosen.environment.name,
       inputs: (try? chosen.given.values()) ?? [:],
