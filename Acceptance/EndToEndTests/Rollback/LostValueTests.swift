@@ -28,7 +28,7 @@ struct LostValueTests {
   @Test func aKilledSupervisorLeavesTheValueInDoubt() async throws {
     try snapshot("run `echo snap-42; kill -9 $PPID` check `true`")
     let run = try await place.reprise("run", "work")
-    #expect(run.status == 75 && run.text.contains("unknown whether it completed"), "\(run.text)")
+    #expect(run.status == 75 && run.text.contains("the output id may be incomplete"), "\(run.text)")
     #expect(try await used() == "")
     #expect(try await place.reprise("resume", "work", "--accept", "snap").status == 0)
     #expect(try await place.reprise("rollback", "work").status == 0)

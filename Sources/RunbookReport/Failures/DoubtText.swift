@@ -60,7 +60,9 @@ package struct DoubtText {
         + Detail.code.lines(RollbackCode(of: id, in: state).lines)
     }
     head.append(": unknown whether it completed")
+    let printed = step.outputs.filter { !isRollback && $0.source == nil && !task.outputsSet.contains($0.name) }
     return [head] + known(task, doubt) + Detail.check.lines(evidence(task, step, isRollback: isRollback))
+      + Detail.answer.lines(printed.map { "the output \($0.name) may be incomplete, and --accept uses it as it is" })
   }
 
   private func lostValues(_ id: TaskID) -> [Line] {
