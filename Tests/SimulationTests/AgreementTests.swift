@@ -62,6 +62,22 @@ struct AgreementTests {
     #expect(world.log == ["act 2@local"])
   }
 
+  @Test func aDrainThatIsMadeAgainOnOneHostIgnoresTheOldAnswersOfOthers() async throws {
+    let world = ChangingWorld()
+    world.answer("leader", "db1")
+    let run = try world.simulate(
+      """
+      phase p {
+        step drain on db { check `ready` output leader from `leader` agreed rollback at end `-drain` }
+        step put on db where host == "db2" { run `put` rollback `-put` }
+      }
+      """, hosts: 2)
+    #expect(try await run.drive() == .ended(.succeeded))
+    world.answer("leader", "db2")
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+    #expect(world.log.suffix(2) == ["-put@db2", "-drain@db2"])
+  }
+
   @Test func aForecastFindsTheDifference() async throws {
     let trial = try await ForecastTrial(
       TestRunbook("step look on db { output n from `count b` agreed }", hosts: 2))

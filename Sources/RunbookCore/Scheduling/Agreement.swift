@@ -11,6 +11,8 @@ package enum Agreement {
       guard let task = state.tasks[TaskID(step.path, on: host, batch: instance.batch)] else {
         continue
       }
+      // A rollback makes a temporary change again only where it needs it. The other hosts' answers are old.
+      if task.isUndoneWell, !state.reinstated.isEmpty { continue }
       if task.outcome == .done || task.outcome == nil && Self.hasAnswered(task, step, state) {
         if task.outputFailure == nil { answered.append(task) }
       } else if task.outcome == nil,
