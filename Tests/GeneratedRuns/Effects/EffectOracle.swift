@@ -26,6 +26,8 @@ struct EffectOracle {
   private let past: Past
   /// Named for what a rollback has left, and not run since.
   private let leftOver: [TaskID]
+  /// Of the tasks that were not undone, those whose batch has a host that was left behind.
+  private let inLostBatch: [TaskID]
 
   init(_ runbook: EffectRunbook, _ world: Aftermath, _ state: RunState, _ past: Past) {
     let situation = RunSituation(asJournaled: state)
@@ -34,8 +36,9 @@ struct EffectOracle {
     self.past = past
     changed = situation.stillChanged
     leftOver = changed.remainders.map(\.task).filter { state.tasks[$0]?.isTouched == false }
-    hosts = EffectRunbook.hosts.filter { host in !situation.leftBehind.contains { $0.name == host }
-    }
+    let lost = Set(situation.leftBehind.map(\.name))
+    hosts = EffectRunbook.hosts.filter { !lost.contains($0) }
+    inLostBatch = changed.skipped.filter { !lost.isDisjoint(with: state.batchHosts(of: $0) ?? []) }
   }
 
   var afterSuccess: [String] {
@@ -74,7 +77,7 @@ struct EffectOracle {
     }
     let skipped = changed.skipped.filter {
       // The temporary change of a batch stays in place if its host was left behind.
-      let mayStayDrained = hosts.count < 2 && !$0.batch.isEmpty && has($0.step, .atEnd)
+      let mayStayDrained = inLostBatch.contains($0) && has($0.step, .atEnd)
       return !past.skipped.contains($0.step) && hosts.contains($0.host ?? hosts[0])
         && !mayStayDrained
     }

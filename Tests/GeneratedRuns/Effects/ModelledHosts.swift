@@ -55,6 +55,16 @@ final class ModelledHosts: Sendable {
         || files.content[site] != nil
     }
 
+    /// If both alternatives have failed, a resume gives the first another turn.
+    fileprivate mutating func noteAction(at site: Site) {
+      deeds.append(.action(site))
+      guard let first = runbook.blocks.first(where: { $0.contains { $0.id == site.step } })?[0]
+      else { return }
+      replaced = replaced.filter {
+        $0.step != first.id || $0.item != site.item || first.has(.rolling) && $0.host != site.host
+      }
+    }
+
     /// Counts an execution, and returns its number.
     fileprivate mutating func count(_ what: String) -> Int {
       counts[what, default: 0] += 1
@@ -79,9 +89,11 @@ final class ModelledHosts: Sendable {
       if words[0] == "make" || words[0] == "ready" && result.status == 0,
         let step = Int(words[1]).flatMap(world.runbook.step)
       {
-        world.deeds.append(
-          words[0] == "make"
-            ? .action(Site(of: step, call)) : .requirementHeld(Site(of: step, call)))
+        if words[0] == "make" {
+          world.noteAction(at: Site(of: step, call))
+        } else {
+          world.deeds.append(.requirementHeld(Site(of: step, call)))
+        }
       }
       return result
     }
@@ -195,7 +207,7 @@ final class ModelledHosts: Sendable {
       script.writes || script.undoes
     {
       let site = Site(of: step, call)
-      if script.writes { world.deeds.append(.action(site)) }
+      if script.writes { world.noteAction(at: site) }
       let fails = script.writes && world.count("action \(step.id)") == step.failure.action
       if script.undoes {
         if step.has(.noRollback) || step.has(.noReturn) { world.wrongUndos.insert(site) }
