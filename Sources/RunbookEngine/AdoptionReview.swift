@@ -206,6 +206,7 @@ package struct AdoptionReview: Sendable {
     let tasks = state.tasks.values.filter { $0.id.step == step }
       .sorted { $0.id.description < $1.id.description }
     lazy var changesOnlyChecks = edit.changesOnlyChecks(of: step)
+    lazy var changesOnlyIterations = !isGone && edit.changesOnlyIterations(of: step)
     // During a rollback, a step that stays is accepted by default, unless it guards a corrected input.
     let isAtIssue = guardSteps.contains(step) || !state.rollbacks.isEmpty && tasks.contains { startsAgain($0.id) }
     let takenBack = Set(tasks.filter { state.isUndone($0.id) }.map(\.id.instance)).filter { !isAtIssue || state.isTakenBack($0) }
@@ -235,6 +236,7 @@ package struct AdoptionReview: Sendable {
         }
       // Accepting a step that the difference lists is no mistake, even if nothing depends on it.
       case .free: if task.isUndoneWell { used.formUnion(accepted.filter { $0.fits(task.id) }) }
+      case .underway where changesOnlyIterations && task.id.host.map(removed.contains) != true: isKept = true
       case .underway: problems.append(.underway(task.id))
       case .inDoubt: if !isNamed(task.id, isGone: isGone) { problems.append(.inDoubt(task.id)) }
       // Its code has yet to run.
@@ -419,23 +421,11 @@ package struct AdoptionReview: Sendable {
       })
   }
 
-  /// The list of a `for` over an input or an argument.
-  private static func givenList(of node: PlanIndex.Node, _ plan: Plan, _ binding: Binding) -> Value?
-  {
-    guard let loop = node.loop, case .name(let name)? = loop.items?.list else { return nil }
-    return plan.environments[loop.environment].meanings[name]?.value(given: binding.inputs)
-  }
-
-  /// Batches and items are fixed when their block starts.
+  /// An item that has begun stays what it is.
   private mutating func checkBatches() {
-    let new = PlanIndex(adoption.plan)
-    for block in Set(state.iterations.keys.map(\.path)).sorted() {
-      guard let node = new.node(named: block),
-        let old = state.index.node(named: block),
-        new[node].loop?.source == state.index[old].loop?.source,
-        Self.givenList(of: new[node], adoption.plan, adoption.binding)
-          == Self.givenList(of: state.index[old], state.plan, state.binding)
-      else {
+    let new = RunState(plan: adoption.plan, binding: adoption.binding)
+    for (block, places) in Dictionary(grouping: state.iterations.keys, by: \.path).sorted(by: { $0.key < $1.key }) {
+      guard places.allSatisfy({ EditedLoop($0, from: state, to: new).canGoOn }) else {
         let items = state.index.node(named: block).flatMap { state.index[$0].loop?.items }
         problems.append(items.map { .loop($0.name) } ?? .rolling(block))
         continue

@@ -153,7 +153,7 @@ package struct ErrorText {
     case .rolling(let block):
       return text(
         "the rolling block \(block) has started, and the edited runbook changes it",
-        "keep its group, batch size and position unchanged")
+        "keep its group and its position, or rewind")
     case .noValue(let id, let output):
       return text(
         "\(id.name) can't be accepted: it produced no value for its output \(output)",

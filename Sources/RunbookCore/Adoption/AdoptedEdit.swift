@@ -60,6 +60,11 @@ package struct AdoptedEdit {
     }
   }
 
+  /// Whether the step, by its old path, does the same in each iteration, and only the items or batches differ.
+  package func changesOnlyIterations(of path: StepPath) -> Bool {
+    !moves(renaming(path)) && keeps(path, inOneIteration: true) { _ in }
+  }
+
   /// Whether the task's action would be another one now: by its code, its user, or a value or column that it reads.
   package func changesAction(of id: TaskID) -> Bool {
     func reduce(_ step: inout Step) {
@@ -79,13 +84,21 @@ package struct AdoptedEdit {
   }
 
   /// Whether the step, by its old path, does the same as before once `blank` has removed what does not count.
-  func keeps(_ path: StepPath, apartFrom blank: (inout Step) -> Void) -> Bool {
+  ///
+  /// - Parameter inOneIteration: the items and batches of the loops around it do not count either.
+  func keeps(_ path: StepPath, inOneIteration: Bool = false, apartFrom blank: (inout Step) -> Void)
+    -> Bool
+  {
     guard var old = before.index.step(path), var new = after.index.step(renaming(path)) else {
       return false
     }
     blank(&old)
     blank(&new)
-    let (was, becomes) = StepFacets(before).of(old, and: new, in: StepFacets(after))
+    var (earlier, later) = (StepFacets(before), StepFacets(after))
+    if inOneIteration {
+      (earlier, later) = (earlier.inOneIteration(of: old.path), later.inOneIteration(of: new.path))
+    }
+    let (was, becomes) = earlier.of(old, and: new, in: later)
     return (was.worded, was.raw) == (becomes.worded, becomes.raw)
   }
 

@@ -17,6 +17,8 @@ struct StepFacets {
   let binding: Binding
   let index: PlanIndex
   let shells: ShellDefinitions.Cache = .init()
+  /// The groups that stand for one batch. Nil if a step is described together with its loops.
+  var batched: Set<GroupID>?
 
   struct Behaviour {
     /// In the runbook's words, with the hosts and values that the step's names resolve to.
@@ -26,6 +28,13 @@ struct StepFacets {
     /// What the step is applied to: its group, whoever is in it, its inputs and its arguments. Two uses of one
     /// part differ only in this.
     var subject: [Facet]
+  }
+
+  /// Describes the step for one item or batch, whatever the others are.
+  func inOneIteration(of step: StepPath) -> StepFacets {
+    var facets = self
+    facets.batched = Set(index.ids(around: step).compactMap { index[$0].loop?.group })
+    return facets
   }
 
   func of(_ step: Step) -> Behaviour { of(step, StepContents(step)) }
@@ -62,7 +71,7 @@ struct StepFacets {
     add("on", step.group.map { (step.isOnAnyHost == true ? "any " : "") + text(of: $0) })
     add("delegated to", step.delegate.map { text(of: $0) })
     add("where", step.condition.map(\.text))
-    facets += loops(around: step)
+    if batched == nil { facets += loops(around: step) }
     add("when", step.when.map(\.text))
     for check in step.requires { add("require", text(of: check)) }
     for check in step.unless { add("unless", text(of: check)) }
@@ -139,6 +148,7 @@ struct StepFacets {
   /// Describes a group, with its hosts if they are known before the run.
   func text(of group: GroupID) -> String {
     guard let declaration = plan.group(group) else { return group }
+    if batched?.contains(group) == true { return declaration.name }
     switch declaration.selection {
     case .found(let within, let output):
       return "\(declaration.name): those in output \(output.name) of " + text(of: within)

@@ -1,7 +1,8 @@
 /// Finds the places at which a fresh run of an edited runbook might have done something else than this run has.
 ///
-/// It does not ask what else depends on them: everything later might, if only through the hosts. A step's rollback,
-/// timeout and retries do not count, since they have no part in its result.
+/// It does not ask what else depends on them: everything later might, if only through the hosts. A step's timeout and
+/// retries do not count, since they have no part in its result. Nor does its rollback, unless that has run at the end of
+/// its block.
 package struct Divergence {
   /// By their present names.
   package private(set) var places: Set<Instance> = []
@@ -52,7 +53,7 @@ package struct Divergence {
 
   private func differing(_ instances: [Instance], of node: PlanIndex.Node) -> [Instance] {
     if node.loop != nil {
-      return source(ofLoop: node.name, before) == source(ofLoop: node.name, after) ? [] : instances
+      return instances.flatMap { EditedLoop($0, from: before, to: after).passed }
     }
     guard case .step(let step) = node.kind else {
       return instances.filter { place in
@@ -63,6 +64,9 @@ package struct Divergence {
     let path = renaming(step.path)
     let isGone = after.index.step(path) == nil || edit.moves(path)
     let isEdited = edited.contains(step.path) && !doesTheSame(step.path)
+    let endsOtherwise =
+      step.isUndoneAtEnd == true && edited.contains(step.path)
+      && !doesTheSame(step.path, withRollback: true)
     let isRerouted = route(to: step.path, before) != route(to: path, after)
     let hosts = hostsWithOtherColumns(for: step)
     return instances.filter { place in
@@ -71,7 +75,7 @@ package struct Divergence {
         before.selects($0, for: place) != after.selects($0, for: now)
       }
       guard before.steps[place]?.isLeftOut == true else {
-        return isGone || isEdited || isReselected
+        return isGone || isEdited || isReselected || endsOtherwise && hasEnded(place)
           || isRerouted && after.selects(nil, for: now) != true
           || hosts.contains { readsOtherColumn(step, on: $0, at: place) }
       }
@@ -83,9 +87,16 @@ package struct Divergence {
 
   // MARK: - Steps
 
-  private func doesTheSame(_ path: StepPath) -> Bool {
-    edit.keeps(path) { step in
-      if step.pointOfNoReturn == nil { step.rollback = .notNeeded }
+  /// Whether the `rollback at end` of a temporary change has run, and so has become part of the run's result.
+  private func hasEnded(_ place: Instance) -> Bool {
+    (before.steps[place]?.hosts ?? []).contains {
+      before.tasks[TaskID(place.path, on: $0, batch: place.batch)]?.isUndoneWell == true
+    }
+  }
+
+  private func doesTheSame(_ path: StepPath, withRollback: Bool = false) -> Bool {
+    edit.keeps(path, inOneIteration: true) { step in
+      if step.pointOfNoReturn == nil, !withRollback { step.rollback = .notNeeded }
       (step.builtInRollbackChecks, step.outputsInRollback, step.undoneBy) = (nil, nil, nil)
       (step.retry, step.timeout, step.keepsNothing) = (nil, nil, nil)
       (step.rerunIfInterrupted, step.isUndoneAnytime, step.onFailure) = (false, nil, .stop)
@@ -99,7 +110,7 @@ package struct Divergence {
   }
 
   private func hostsText(_ path: StepPath, _ state: RunState) -> String? {
-    state.index.step(path)?.group.map(StepFacets(state).text(of:))
+    state.index.step(path)?.group.map(StepFacets(state).inOneIteration(of: path).text(of:))
   }
 
   /// Whether the edited runbook would skip the step there on all hosts.
@@ -181,22 +192,6 @@ package struct Divergence {
     else { return false }
     let now = Instance(name, batch: place.batch)
     return after.evaluate(when, environment: environment, at: now) != .bool(true)
-  }
-
-  /// The items or hosts of a loop, as far as the runbook and its inputs say.
-  private func source(ofLoop name: String, _ state: RunState) -> [String]? {
-    guard let loop = state.index.node(named: name).flatMap({ state.index[$0].loop }) else {
-      return nil
-    }
-    switch loop.source {
-    case .batches(let group, let sizes): return [StepFacets(state).text(of: group), sizes.text]
-    case .items(let items):
-      let meanings = state.plan.environments[loop.environment].meanings
-      return [items.text]
-        + items.list.names.map {
-          meanings[$0]?.value(given: state.binding.inputs)?.environmentText ?? ""
-        }
-    }
   }
 
   /// The places that the edit has moved, or that it puts after a step which they did not wait for.

@@ -73,8 +73,13 @@ package struct RewindPlan: Sendable {
       !id.batch.isEmpty && stretch.starts.contains { $0.batch.starts(with: id.batch) }
         && !slots.isDisjoint(with: Forgetting.slots(of: id, in: state))
     }.map(\.instance)
+    // Undoing one of a phase's files would apply it beside the others, as an old key beside a new certificate.
+    let phases = tasks.filter { $0.isTouched && !$0.isUndoneWell }.flatMap {
+      state.applies(after: $0.id)
+    }
+    .compactMap { index.ancestry(of: $0.instance).dropLast().last }
     let wider = stretch.extended(
-      to: closed + blocks + overwritten + keptWork(beside: stretch, in: state))
+      to: closed + blocks + phases + overwritten + keptWork(beside: stretch, in: state))
     return Set(wider.starts) == Set(stretch.starts) ? stretch : closure(of: wider, in: state)
   }
 
