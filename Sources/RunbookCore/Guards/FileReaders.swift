@@ -4,8 +4,9 @@ struct FileReaders {
 
   init(_ state: RunState) { self.state = state }
 
-  /// The guards before a change that have looked at a file, which has changed since. They run again. One with outputs
-  /// does not, because later steps have used them.
+  /// The local guards before a change that may have looked at a file, which has changed since. They run again, whatever
+  /// their code names, because a pattern or a script can find the file too. One with outputs does not, because later
+  /// steps have used them.
   func outdatedChecks(before id: TaskID) -> [TaskState] {
     guard state.proposalEdits.contains(where: { $0.changedFile != nil }),
       state.index.step(id.step)?.changesHost == true
@@ -17,7 +18,7 @@ struct FileReaders {
         && !task.attempts.isEmpty
         && task.id.batch.starts(with: state.sharedBatch(of: id.instance, with: task.id.step))
         && state.index.follows(id.instance, task.id.instance) && !state.isUndone(task.id)
-        && namesChangedFile(task.id, since: task.editsAtStart)
+        && hasFileChanged(since: task.editsAtStart)
     }
   }
 
@@ -25,7 +26,7 @@ struct FileReaders {
   func recheck(of id: TaskID) -> MissedStep? {
     guard !state.proposalEdits.isEmpty, state.tasks[id]?.attemptsBeforeRerun ?? 0 > 0,
       state.index.step(id.step)?.mayCheckFiles == true,
-      namesChangedFile(id, since: 0)
+      hasFileChanged(since: 0)
     else { return nil }
     return MissedStep(
       path: id.step, safeguard: .skippedGuard, correction: state.proposalEdits.count,
@@ -35,7 +36,7 @@ struct FileReaders {
   /// An override covers the one failure that the operator was shown, until the next edit.
   func isRecheckWaived(_ id: TaskID) -> Bool {
     recheck(of: id).map(state.waivedSteps.contains) == true
-      && !namesChangedFile(id, since: state.tasks[id]?.editsAtStart ?? 0)
+      && !hasFileChanged(since: state.tasks[id]?.editsAtStart ?? 0)
   }
 
   /// The files that a named approver has seen, and that no action on this machine names.
@@ -49,8 +50,8 @@ struct FileReaders {
     return Set(paths.filter { path in !actions.contains { names(path, in: $0) } })
   }
 
-  private func namesChangedFile(_ id: TaskID, since edits: Int) -> Bool {
-    state.proposalEdits.dropFirst(edits).compactMap(\.changedFile).contains { names($0, in: id) }
+  private func hasFileChanged(since edits: Int) -> Bool {
+    state.proposalEdits.dropFirst(edits).contains { $0.changedFile != nil }
   }
 
   /// Whether the task's code has the file's name, once its values are filled in.
@@ -78,7 +79,7 @@ struct FileReaders {
 }
 
 extension Step {
-  fileprivate var mayCheckFiles: Bool {
+  var mayCheckFiles: Bool {
     isReadOnlyGuard && group == nil && outputs.isEmpty && !codes.isEmpty
   }
 }

@@ -45,10 +45,10 @@ extension RunState {
     return (authors + choosers.sorted()).withoutRepeats
   }
 
-  /// Whether the question at this node comes before an `upload`, or in a loop with one.
-  func guardsUpload(_ question: Int) -> Bool {
+  /// Whether the guard at this node comes before an `upload`, or in a loop with one.
+  func guardsUpload(_ node: Int) -> Bool {
     guard let last = index.uploads.last else { return false }
-    return question < last || index.batchDepth(of: question) > 0
+    return node < last || index.batchDepth(of: node) > 0
   }
 }
 
@@ -84,9 +84,11 @@ extension RunState {
   fileprivate func needsFiles(before id: TaskID) -> Bool {
     let isUnread = owner.filesRead == .never
     if isUnread, !proposedFiles.isEmpty, index.step(id.step)?.changesHost == true { return true }
-    // A local step may look at a file to decide whether a named approver is asked.
+    // A local step may check a file, or look at it to decide whether a named approver is asked.
     guard id.target == .local, owner.filesRead != .sinceLastAttempt,
       index.namedQuestions.contains(where: guardsUpload)
+        || index.node(of: id.step).map(guardsUpload) == true
+          && index.step(id.step)?.mayCheckFiles == true
     else { return false }
     return isUnread || mayHaveBuiltFiles && !isActingOnThisMachine
       || !uploadedPaths(from: description?.directory ?? ".").isSubset(of: proposedFiles.keys)
