@@ -142,6 +142,8 @@ package struct AdoptionReview: Sendable {
     repeated = found.sorted { $0.description < $1.description }
   }
 
+  func changesAction(of id: TaskID) -> Bool { edit.changesAction(of: id) }
+
   package mutating func note(_ provenance: Provenance?) { adoption.provenance = provenance }
 
   private func newName(of step: StepPath) -> StepPath { adoption.renamed[step] ?? step }

@@ -88,15 +88,17 @@ package struct RunOpening: Sendable {
       throw .questionChanged(step)
     }
     let (settled, ended) = try decisions(resumeOptions)
-    let skipped = try skippedRollbacks(resumeOptions.skippedRollbacks)
+    let failures = resumeOptions.correction?.failures ?? []
+    let skipped = try skippedRollbacks(resumeOptions.skippedRollbacks, or: failures)
     // A run that was interrupted while failing first finishes failing; nothing is retried yet.
     var triesAgain = state.outcome != nil || state.isTriedAgain
     // A standby keeps the previous owner's `--limit`.
     takeOver(
       opener, only: resumeOptions.only ?? (opener.isStandby ? state.owner.only?.sorted() : nil))
+    if let mark = resumeOptions.editPassedOver { record(.originalKept(mark: mark, by: opener.operator), opener) }
     if state.corrections.awaitsAdoption, let pending = state.corrections.pendingAdoption { adopt(pending, opener) }
     for event in state.abandoning(resumeOptions.without, by: opener.operator) { record(event, opener) }
-    for id in skipped { record(.rollbackSkipped(id, by: opener.operator), opener) }
+    for id in skipped where !failures.contains(id) { record(.rollbackSkipped(id, by: opener.operator), opener) }
     for scope in state.scopesToReopen { record(.scopeReopened(scope), opener) }
     let outdated = (resumeOptions.correction?.outdated ?? [])
       + (ended.rerun.isEmpty ? [] : Stretch(after: Set(ended.rerun.map(\.instance)), in: state).starts)
@@ -185,6 +187,7 @@ package struct RunOpening: Sendable {
     if let correction = resumeOptions.correction, let rewind = correction.rewind {
       if let repair = correction.repair { adopt(repair, opener) }
       record(.rewindStarted(rewind), opener)
+      for id in correction.failures { decide(aboutFailed: id, resumeOptions, opener) }
       // With nothing to undo or wait for, one owner can do it all.
       guard let plan = correction.offer.rewinding?.plan, plan.undone.isEmpty, state.reinstated.isEmpty,
         plan.stretch.tasks(in: state).allSatisfy({ $0.outcome != nil || $0.phase == .toCome })
@@ -198,6 +201,15 @@ package struct RunOpening: Sendable {
     for phase in review.reopenedPhases where state.leftOutScopes.contains(phase) { record(.conditionReopened(phase), opener) }
     for id in review.rechecked { record(.roundBegun(id, .outputs), opener) }
     return true
+  }
+
+  /// The rewind would stop to ask about this rollback. The command that starts it can answer in advance.
+  private mutating func decide(aboutFailed id: TaskID, _ resumeOptions: ResumeOptions, _ opener: Opener) {
+    let isSkipped = !resumeOptions.skippedRollbacks.meaning([id], in: state).isEmpty
+    guard isSkipped || !resumeOptions.rerun.meaning([id], in: state).isEmpty else { return }
+    record(.doubtRaised(id, .actionUnfinished), opener)
+    record(
+      isSkipped ? .rollbackSkipped(id, by: opener.operator) : .doubtSettled(id, .rerun, by: .person(opener.operator)), opener)
   }
 
   private mutating func adopt(_ adoption: Adoption, _ opener: Opener) {
@@ -236,9 +248,9 @@ package struct RunOpening: Sendable {
   }
 
   /// Matches `--skip-rollback` to the rollbacks that are stuck. Each name must select a single step.
-  private func skippedRollbacks(_ names: [TaskName]) throws(ResumeProblem) -> [TaskID] {
+  private func skippedRollbacks(_ names: [TaskName], or others: [TaskID]) throws(ResumeProblem) -> [TaskID] {
     if names.isEmpty { return [] }
-    let skippable = state.skippableRollbacks
+    let skippable = (state.skippableRollbacks + others).withoutRepeats
     var chosen: Set<TaskID> = []
     for name in names {
       let named = name.fitting(skippable)
@@ -299,6 +311,8 @@ package struct ResumeOptions: Sendable {
   package var without: [String] = []
   /// The mark of the approved question as the operator saw it.
   package var seen: String?
+  /// The mark of an edit that the operator has chosen to do without.
+  package var editPassedOver: String?
   /// The edited runbook to adopt, keeping what is finished.
   package var review: AdoptionReview?
   package var correction: CorrectionReview? {

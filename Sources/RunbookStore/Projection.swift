@@ -45,7 +45,7 @@ enum Projection {
       .doubtRaised, .rechecked, .compared, .rollbackContinued,
       .confirmed, .denied, .doubtSettled, .rollbackSkipped, .taskReopened, .conditionReopened,
       .rewindStarted, .rewindEnded, .resultsKept, .taskReinstated, .checksRetried,
-      .overridden, .stepsWaived, .filesRead, .waitEnded, .approvalLapsed,
+      .overridden, .stepsWaived, .originalKept, .filesRead, .waitEnded, .approvalLapsed,
       .answered, .rediscovered, .refreshed, .roundBegun, .questionAsked, .rollbackHalted, .scopeReopened, .noReturnOverridden:
       break
     }

@@ -80,6 +80,7 @@ enum EventSamples {
     case .noReturnOverridden: "noReturnOverridden"
     case .overridden: "overridden"
     case .stepsWaived: "stepsWaived"
+    case .originalKept: "originalKept"
     case .filesRead: "filesRead"
     case .waitEnded: "waitEnded"
     case .approvalLapsed: "approvalLapsed"
@@ -252,7 +253,7 @@ enum EventSamples {
     .answered(local, name: "n", value: .int(3), by: "root"),
     .rediscovered(task, name: "leader", value: .string("db-2")),
     .roundBegun(task, .checks),
-    .stepsWaived(["backup", "save/copy"], by: "root"),
+    .stepsWaived(["backup", "save/copy"], by: "root"), .originalKept(mark: "0a1b2c3d", by: "root"),
     .overridden(.lastingCheck, by: "root"), .waitEnded, .approvalLapsed(task),
     .hostAwaited(host: "db-1", reason: "no route", until: Timestamp(milliseconds: 1_700_000_300_000)), .hostNoLongerAwaited(host: "db-1"),
     .filesRead(["/srv/a": "00ff", "/srv/b/": ""], .approval), .filesRead([:], .upload),

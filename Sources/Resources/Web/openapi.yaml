@@ -333,6 +333,7 @@ paths:
                 comment: {type: string, maxLength: 1000}
                 value: {type: string, description: For an `ask`}
                 resume: {type: boolean, description: "After a yes to a stopped run, true resumes it now, and false keeps the server from continuing it"}
+                original: {$ref: "#/components/schemas/Original"}
       responses: &decided
         "200": {$ref: "#/components/responses/Run"}
         "202": {$ref: "#/components/responses/Pending"}
@@ -382,6 +383,7 @@ paths:
                     enum: [lasting-check, moved-role, missed-step, reinstalled-host, replaced-host, rollback-lock, lost-copy, skipped-guard, short-list, later-runs, overlap, temporary-change, window, freeze]
                 secrets: {$ref: "#/components/schemas/Secrets"}
                 allHosts: {type: boolean, description: Drop the `--limit` of the last resume}
+                original: {$ref: "#/components/schemas/Original"}
                 without: {$ref: "#/components/schemas/Without"}
       responses: *decided
   /runs/{run}/rollback:
@@ -458,6 +460,7 @@ paths:
                 seen: {$ref: "#/components/schemas/Revision"}
                 task: {$ref: "#/components/schemas/Task"}
                 repeatIrreversible: {type: boolean, description: "Run the `no rollback` steps in the way again. Without it, such a step refuses the rewind."}
+                original: {$ref: "#/components/schemas/Original"}
                 override: {type: array, minItems: 1, items: {enum: [later-runs, overlap, temporary-change, window, freeze]}}
                 secrets: {$ref: "#/components/schemas/Secrets"}
       responses: *decided
@@ -553,6 +556,7 @@ components:
               secrets: {$ref: "#/components/schemas/Secrets"}
               seen: {$ref: "#/components/schemas/Revision"}
               task: {$ref: "#/components/schemas/Task"}
+              original: {$ref: "#/components/schemas/Original"}
   responses:
     Run:
       description: The run as it is now
@@ -586,7 +590,7 @@ components:
       description: |
         400 `invalidRequest`, `invalidFilter`; 401 `unauthorized`; 403 `forbidden`, `notApprover`; 404 `notFound`;
         409 `stale`, `notAvailable`, `notAsked`, `invalidValue`, `invalidInput`, `invalidRunbook`, `keyReused`,
-        `lockHeld`, `blackout`, `collision`, `laterRuns`, `newerVersion`, `notStarted`; 413 `tooLarge`; 429 `tooManyRequests`, with `Retry-After`; 500 `internal`; 503 `unavailable`.
+        `lockHeld`, `blackout`, `collision`, `edited`, `laterRuns`, `newerVersion`, `notStarted`; 413 `tooLarge`; 429 `tooManyRequests`, with `Retry-After`; 500 `internal`; 503 `unavailable`.
       content:
         application/json:
           schema:
@@ -600,6 +604,9 @@ components:
     Limit: {type: string, minLength: 1, description: "Hosts, groups or patterns, separated by commas"}
     Steps: {type: array, minItems: 1, items: {type: string}, description: Names or paths of steps and phases}
     Task: {type: string, description: "`STEP`, `STEP@HOST` or `STEP@HOST#BATCH`"}
+    Original:
+      type: boolean
+      description: Go on with the version that the run has stored. Without it, an edit of the run's files gets 409 `edited`.
     Without:
       type: array
       minItems: 1

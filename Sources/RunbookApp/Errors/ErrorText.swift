@@ -78,12 +78,11 @@ package struct ErrorText {
   }
 
   private func text(_ problem: AdoptionProblem, run: String) -> String {
-    let resume = commands.resume(run)
     switch problem {
     case .underway(let id):
       return text(
         "\(id.name) is running, and the edited runbook changes it",
-        "let it finish first: `\(resume)`, or `reprise cancel \(run)`")
+        "let it finish first: `\(commands.resume(run, " --original"))`, or `reprise cancel \(run)`")
     case .inDoubt(let id):
       return text(
         "\(id.name) is in doubt, and the edited runbook changes it",

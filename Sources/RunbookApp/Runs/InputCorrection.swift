@@ -2,84 +2,68 @@ import RunbookCore
 import RunbookEngine
 import RunbookReport
 
-/// Other inputs for a stopped run, as `resume --adopt --input` or `resume --rewind --input` would take them.
+/// Other inputs for a stopped run, together with any edit of its files, as `resume --input` would take them.
 package struct InputCorrection: Sendable {
-  /// For each step that has run and would change: true reruns it, false keeps its result.
-  package typealias Choices = [StepPath: Bool]
+  /// One of the choices that the command line prints.
+  package struct Way: Sendable {
+    package let text: String
+    /// Whether it overrides a safeguard, or undoes or repeats changes, which takes the role force.
+    package let needsForce: Bool
+    /// Nil for the original.
+    let correction: Obstacle.Correction?
+    let arguments: [String]
+  }
 
   /// It starts something new in a run that exists.
   package static let roles: [Role] = [.start, .operate]
 
   package let run: RunSummary
-  /// What would change, and what a rewind would do.
-  package let lines: [Line]
-  /// The steps that need one of `Choices` if the run is not to rewind, whether they have it or not.
-  package let changedSteps: [AdoptionReview.Undecided]
+  package let difference: PlanDifference
+  package let offer: CorrectionOffer
+  /// What else the operator should know before choosing.
+  package let warnings: [Line]
   /// Identifies what is shown; nil if it changes nothing.
   package let mark: String?
-  package let isDecided: Bool
   /// Somebody has answered a question with the present inputs in view.
   package let outdatesApproval: Bool
-  /// Whether the run can go on without undoing anything.
-  package let canKeep: Bool
-  package var canRewind: Bool { rewindArguments != nil }
-  private(set) var arguments: [String]
-  private let rewindArguments: [String]?
-  private(set) var rewinds: Bool = false
-
-  /// Whether it overrides a safeguard, or undoes and repeats changes, which takes the role force.
-  package var needsForce: Bool { outdatesApproval || !changedSteps.isEmpty || !canKeep || rewinds }
-
-  /// The same correction with a rewind; nil if there can be none.
-  package var rewinding: InputCorrection? {
-    var correction = self
-    guard let rewindArguments else { return nil }
-    (correction.arguments, correction.rewinds) = (rewindArguments, true)
-    return correction
-  }
+  /// The last one is the original.
+  package let ways: [Way]
 
   init(
-    of run: RunSummary, _ state: RunState, inputs: [String: String], choices: Choices,
-    changedFiles: [UploadedFile], guest: Invitations.Guest
+    of run: RunSummary, _ state: RunState, inputs: [String: String], changedFiles: [UploadedFile],
+    words: ReportWords, guest: Invitations.Guest
   ) throws {
     // Check the values against the plan that will get them, and before any use of them.
     let plan = try EditedRunbook.loaded(for: state).plan
     let passed = try GuestInputs(plan, state.identity, for: guest, run: state).admit(
       inputs, current: state.binding.inputs)
     let edited = try EditedRunbook.of(state, inputs: passed, inventory: nil)
-    func correction(_ wish: CorrectionReview.Wish) -> RunCorrection {
-      RunCorrection(edited: edited, changedFiles: changedFiles, wish: wish)
-    }
-    let open = correction(.init()).review(state)
-    let decided = choices.keys.sorted().filter { step in open.unnamed.contains { $0.step == step } }
-    let (rerun, accepted) = (
-      decided.filter { choices[$0] == true }, decided.filter { choices[$0] == false }
-    )
-    let chosen = correction(
-      .init(rerun: rerun.map { TaskName($0) }, accepted: accepted.map { TaskName($0) }))
-    let review = decided.isEmpty ? open : chosen.review(state)
+    let correction = RunCorrection(edited: edited, changedFiles: changedFiles, wish: .init())
+    let review = correction.review(state)
     guard review.problems.isEmpty || review.offer.rewinding != nil else {
       throw CommandError.cannotAdopt(review.problems, run: run.id)
     }
-    let mark = chosen.mark(of: review)
-    let given =
-      passed.map { "--input=\($0.key)=\($0.value)" }.sorted()
-      + state.limitWords.map { "--limit=" + $0 }
-    func command(_ way: String, mark: String, rerun: [String], accepted: [String]) -> [String] {
-      ["resume", way, "--yes", "--seen=" + mark] + given + rerun.map { "--rerun=" + $0 }
-        + accepted.map { "--accept=" + $0 }
-    }
-    self.run = run
+    let mark = correction.mark(of: review)
+    let limit = state.limitWords.map { "--limit=" + $0 }
+    let given = passed.map { "--input=\($0.key)=\($0.value)" }.sorted() + limit
+    let isApproved = state.tasks.values.contains { $0.confirmedBy != nil }
+    (self.run, difference, offer, outdatesApproval) = (
+      run, review.difference, review.offer, isApproved
+    )
     self.mark = review.isEmpty ? nil : mark
-    outdatesApproval = state.tasks.values.contains { $0.confirmedBy != nil }
-    lines = Array(chosen.lines(review, Commands()).dropFirst(review.difference.isEmpty ? 0 : 1))
-    changedSteps = open.offer.isAutomatic && decided.isEmpty ? [] : open.unnamed
-    (isDecided, canKeep) = (review.isSettled, review.isSettled || review.offer.keeping != nil)
-    arguments = command(
-      "--adopt", mark: review.mark(of: mark), rerun: rerun, accepted: accepted)
-    rewindArguments = (open.offer.isAutomatic ? nil : open.offer.rewinding).map {
-      command(
-        "--rewind", mark: open.offer.rewindMark(editMark: mark), rerun: $0.rerun, accepted: [])
+    warnings =
+      CorrectionText(review.offer, commands: Commands()).mixing
+      + correction.unseenReaders(review).prefix(1)
+    let corrected = CorrectionChoice.all(of: review.offer, mark: mark, words: words).map { choice in
+      Way(
+        text: choice.text,
+        needsForce: isApproved || choice.rewinds || !(choice.rerun + choice.accepted).isEmpty,
+        correction: choice.rewinds ? .rewind : .adoption,
+        arguments: ["resume", "--yes", "--seen=" + choice.mark] + choice.arguments + given)
     }
+    let original = Way(
+      text: CorrectionChoice.original(for: review.offer, words), needsForce: false, correction: nil,
+      arguments: ["resume", "--original"] + limit)
+    ways = corrected + [original]
   }
 }

@@ -32,6 +32,8 @@ import RunbookSystem
     case blackout(Blackout)
     /// The answer would lead a path out of its directory, or change the host of an address.
     case forbiddenPath(String)
+    /// The person has yet to choose between this edit and the original.
+    case edited(PendingEdit)
   }
 
   /// A reply to a `confirm` or an `ask`.
@@ -64,10 +66,12 @@ import RunbookSystem
     self.launcher = launcher
   }
 
-  /// - Parameter seen: the run's `Revision` when the person decided.
+  /// - Parameters:
+  ///   - seen: the run's `Revision` when the person decided.
+  ///   - original: the person wants the run's stored version, even if there is an edit.
   package func decide(
     _ decision: RunDecision, overriding overrides: [Safeguard] = [],
-    secrets: [String: String] = [:], on id: String, seen: String,
+    secrets: [String: String] = [:], on id: String, seen: String, original: Bool = false,
     by guest: Invitations.Guest
   ) async throws -> Outcome {
     let (person, seen) = try (guest.name, revision(seen))
@@ -91,8 +95,9 @@ import RunbookSystem
         guard try await RunSession.hold(run, in: store, by: person) else { throw Refusal.stale }
         return .recorded
       }
-      let arguments = decision.arguments(for: state)
+      var arguments = decision.arguments(for: state)
       if arguments.first == "resume" {
+        if original { arguments.append("--original") } else { try await refuseEdit(of: state) }
         try await admit(
           state, with: decision.name == "rewind" ? .rewind : nil, overriding: overrides, for: guest)
       }
@@ -128,7 +133,8 @@ import RunbookSystem
   }
 
   package func answer(
-    _ answer: Answer, on id: String, seen: String, by guest: Invitations.Guest
+    _ answer: Answer, on id: String, seen: String, original: Bool = false,
+    by guest: Invitations.Guest
   ) async throws -> Outcome {
     let (person, seen) = try (guest.name, revision(seen))
     let roles: [Role] = answer.resumes == true && answer.isYes ? [.approve, .operate] : [.approve]
@@ -153,6 +159,7 @@ import RunbookSystem
         isLimited: !guest.rights.isFull)
       if let problem = values.problem { throw Refusal.forbiddenPath(problem) }
     }
+    if answer.isYes, !original { try await refuseEdit(of: state) }
     var approval = Approval(
       of: task.instance, mark: mark, isGranted: answer.isYes, comment: text,
       by: person)
@@ -166,7 +173,9 @@ import RunbookSystem
     case .tooLate: throw Refusal.notAsked
     case .changed: throw Refusal.changed
     case .recorded:
-      if answer.isYes, answer.resumes == true { try await resume(id, after: state, by: person) }
+      if answer.isYes, answer.resumes == true {
+        try await resume(id, after: state, original: original, by: person)
+      }
       return .recorded
     }
   }
@@ -182,13 +191,11 @@ import RunbookSystem
     return try await launcher.differences(of: state.runID, asJSON: asJSON, for: guest.name)
   }
 
-  /// What other inputs would change of a stopped run. Nothing is changed.
+  /// What other inputs, and any edit, would change of a stopped run. Nothing is changed.
   package func correction(
-    of id: String, inputs: [String: String], choices: InputCorrection.Choices,
-    by guest: Invitations.Guest
+    of id: String, inputs: [String: String], words: ReportWords, by guest: Invitations.Guest
   ) async throws -> InputCorrection {
-    let roles: [Role] = InputCorrection.roles + (choices.isEmpty ? [] : [.force])
-    let (run, state) = try await load(id, seen: nil, for: guest, roles: roles)
+    let (run, state) = try await load(id, seen: nil, for: guest, roles: InputCorrection.roles)
     guard RunDecision.resume.applies(to: run, state) else {
       throw Refusal.notAvailable
     }
@@ -197,25 +204,31 @@ import RunbookSystem
     return try await blocking {
       Result {
         try InputCorrection(
-          of: run, state, inputs: inputs, choices: choices, changedFiles: files, guest: guest)
+          of: run, state, inputs: inputs, changedFiles: files, words: words, guest: guest)
       }
     }.get()
   }
 
-  /// Resumes the run with the correction, unless the run or its runbook has changed since that was made.
-  package func apply(
-    _ correction: InputCorrection, secrets: [String: String], overriding overrides: [Safeguard],
+  /// Resumes the run in one of a correction's ways, unless the run or its runbook has changed since that was made.
+  package func take(
+    _ way: InputCorrection.Way, for run: RunSummary, secrets: [String: String],
+    overriding overrides: [Safeguard],
     by guest: Invitations.Guest
   ) async throws {
-    if correction.needsForce || !overrides.isEmpty {
-      _ = try await load(correction.run.id, seen: nil, for: guest, roles: [.force])
+    if way.needsForce || !overrides.isEmpty {
+      _ = try await load(run.id, seen: nil, for: guest, roles: [.force])
     }
-    let state = try await store.state(of: correction.run.id)
-    try await admit(
-      state, with: correction.rewinds ? .rewind : .adoption, overriding: overrides, for: guest)
+    let state = try await store.state(of: run.id)
+    try await admit(state, with: way.correction, overriding: overrides, for: guest)
     try await launcher.takeOver(
-      correction.run, correction.arguments + overrides.map(\.argument), as: guest.name,
+      run, way.arguments + overrides.map(\.argument), as: guest.name,
       secrets: HandedSecrets(secrets, for: state.plan))
+  }
+
+  private func refuseEdit(of state: RunState) async throws {
+    if let edit = await PendingEdit(of: state, in: store), !edit.isPassedOver {
+      throw Refusal.edited(edit)
+    }
   }
 
   /// The command checks again, but can refuse only with a text.
@@ -234,14 +247,16 @@ import RunbookSystem
   }
 
   /// Resumes a run after an answer, unless a standby will or somebody else already has.
-  private func resume(_ id: String, after asking: RunState, by person: String) async throws {
+  private func resume(_ id: String, after asking: RunState, original: Bool, by person: String)
+    async throws
+  {
     let (run, state) = try await (store.summary(of: id), store.state(of: id))
     guard run.isResumable, run.state != .stopped(.queued),
       state.plan.promptedSecrets.isEmpty,
       state.owner.epoch == asking.owner.epoch + 1,
       try await Obstacle.toContinue(state, in: store) == nil
     else { return }
-    let arguments = RunDecision.resume.arguments(for: state)
+    let arguments = RunDecision.resume.arguments(for: state) + (original ? ["--original"] : [])
     try await launcher.takeOver(run, arguments, as: person)
   }
 

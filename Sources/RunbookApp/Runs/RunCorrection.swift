@@ -24,8 +24,16 @@ package struct RunCorrection: Sendable {
         continue
       }
       changed.append(file)
+      changed[changed.count - 1].present = checksums[file.path] ?? ""
     }
     return changed
+  }
+
+  /// The files that the run would miss after its rewind. It must not undo anything for a version that then can't go on.
+  package static func missingFiles(for review: CorrectionReview) -> [String] {
+    guard let rewind = review.rewind else { return [] }
+    let rewound = review.offer.state.assuming([.rewindStarted(rewind), .rewindEnded]).corrected
+    return rewound.pathsOfNeededFiles.filter { !TextFile.exists($0) }.sorted()
   }
 
   package func review(_ state: RunState) -> CorrectionReview {
@@ -56,7 +64,7 @@ package struct RunCorrection: Sendable {
   }
 
   /// All inputs are in the environment of a script on a host, and nobody can tell here whether it reads them.
-  private func unseenReaders(_ review: CorrectionReview) -> [Line] {
+  package func unseenReaders(_ review: CorrectionReview) -> [Line] {
     let state = review.offer.state
     let inputs = (edited?.binding.inputs ?? [:]).filter { state.binding.inputs[$0] ?? $1 != $1 }
     if inputs.isEmpty { return [] }
@@ -83,7 +91,7 @@ package struct RunCorrection: Sendable {
   package func mark(of review: CorrectionReview) -> String {
     Mark.of(
       [String(describing: review.difference)] + (edited?.sources.values.sorted() ?? [])
-        + (edited?.binding.hosts.map(\.account) ?? []) + changedFiles.map(\.path))
+        + (edited?.binding.hosts.map(\.account) ?? []) + changedFiles.map { $0.path + $0.present })
   }
 }
 

@@ -11,8 +11,25 @@ extension RunState {
   ///
   /// - Parameter directory: where relative paths start.
   package func uploadedPaths(from directory: String) -> Set<String> {
+    paths(uploadedBy: index.uploads.compactMap { index.step(index[$0].name) }, from: directory)
+  }
+
+  /// Those of them that the run is sure to upload before any of its own actions could make them.
+  package var pathsOfNeededFiles: Set<String> {
+    let early = index.steps.prefix { step in
+      !actsOnThisMachine(TaskID(step.path)) || step.action?.transfer != nil
+        || tasksToCome(of: step).isEmpty
+    }
+    let sure = early.filter {
+      $0.onFailure != .continue && !omittedSteps.contains($0.path)
+        && !Narrowing(self).isDecidedDuringRun($0)
+    }
+    return paths(uploadedBy: sure, from: description?.directory ?? ".")
+  }
+
+  private func paths(uploadedBy steps: [Step], from directory: String) -> Set<String> {
     var paths: Set<String> = []
-    for step in index.uploads.compactMap({ index.step(index[$0].name) }) {
+    for step in steps {
       guard let transfer = step.action?.transfer else { continue }
       let templates = withItems(transfer.localPath, in: step)
       for id in tasksToCome(of: step) {

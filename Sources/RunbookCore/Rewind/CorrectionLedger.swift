@@ -27,6 +27,11 @@ package struct CorrectionLedger: Codable, Sendable {
   /// The tasks whose `MixedRollback` has started. A rewind does not forget them.
   package private(set) var mixed: Set<TaskID> = []
 
+  /// The mark of the last edit that a person has chosen to do without.
+  package private(set) var editPassedOver: String?
+  /// The mark of the source files of the last correction. Nil if the run has those that it started with.
+  package private(set) var sources: String?
+
   /// The undoing is over, and the run waits for the owner that adopts the edit.
   package var awaitsAdoption: Bool { rewind == nil && pendingAdoption != nil }
 
@@ -35,6 +40,8 @@ package struct CorrectionLedger: Codable, Sendable {
     case .rewindStarted(let rewind):
       (self.rewind, pendingAdoption) = (rewind, rewind.adoption)
       self.rewind?.adoption = nil
+      if let adoption = rewind.adoption { sources = Mark.of(sources: adoption.sources) }
+    case .originalKept(let mark, _): editPassedOver = mark
     case .rollbackStarted(Instance("")): (rewind, pendingAdoption) = (nil, nil)
     case .rollbackStarted(let scope):
       // An alternative may have failed only because of what it had kept.
@@ -43,7 +50,8 @@ package struct CorrectionLedger: Codable, Sendable {
       else { break }
       outdatedDecisions.insert(scope)
     case .attemptStarted(let id, _): if !overtaken.isEmpty { overtaken.remove(id) }
-    case .adopted: pendingAdoption = nil
+    case .adopted(let adoption):
+      (pendingAdoption, sources) = (nil, Mark.of(sources: adoption.sources))
     case .checksRetried(let id, _): unproven.remove(id)
     case .rollbackTaskEnded(let id, .done), .rollbackTaskEnded(let id, .doneByCheck):
       if !rewritten.contains(id) { update(id) }
@@ -146,6 +154,11 @@ extension CorrectionLedger {
     let barrier = state.barrier()
     return all.filter { index.node(named: $0.path) != nil && state.isBeyond(barrier, $0) }
   }
+}
+
+extension Mark {
+  /// Identifies the texts of a runbook's files. Their paths depend on the directory from which it was compiled.
+  package static func of(sources: [String: String]) -> String { of(sources.values.sorted()) }
 }
 
 extension Step {

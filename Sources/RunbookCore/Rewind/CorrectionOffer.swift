@@ -9,6 +9,14 @@ package struct CorrectionOffer: Sendable {
     package let accepted: [String]
     /// False if the edit contradicts those tasks, so that they have to run again.
     package var mayKeep: Bool = true
+    /// Those of `rerun` that nobody has named, and that the correction gives no reason to repeat.
+    package var spared: [StepPath] = []
+    /// Those of `spared` whose action is the same as before, and whose checks have held.
+    package var unaffected: [StepPath] = []
+    /// The tasks whose rollback the operator has chosen to skip.
+    package var skipped: [TaskID] = []
+    /// The failed actions whose rollback needs a reason, and about which nobody has decided.
+    package var failures: [TaskID] = []
     /// The steps whose rollback is edited, and runs as it was.
     package var oldRollbacks: Set<StepPath> = []
 
@@ -24,6 +32,11 @@ package struct CorrectionOffer: Sendable {
     /// The failed tasks whose action had succeeded: those that run it again, and those that only check.
     package var actingAgain: [TaskID] = []
     package var rechecked: [TaskID] = []
+    /// From the first place that differs: the steps whose results stay, and the guards that are not passed again.
+    package var stays: [StepPath] = []
+    package var guardsPassed: [StepPath] = []
+    /// Nothing that is finished differs.
+    package var isExact: Bool = false
 
     package init(rerun: [String], accepted: [String], mixed: [MixedRollback]) {
       (self.rerun, self.accepted, self.mixed) = (rerun, accepted, mixed)

@@ -6,6 +6,9 @@ package struct UploadedFile: Hashable, Sendable {
   /// When the last action on this machine ended, if it followed the upload. A change up to then is the run's own work.
   package let ownChangesEnd: Timestamp?
 
+  /// The checksum that the file has now, once somebody has found it to differ.
+  package var present: String = ""
+
   package static func all(in state: RunState) -> [UploadedFile] {
     if state.files.isEmpty { return [] }
     let lastLocal = state.attempts.values.last {

@@ -146,6 +146,8 @@ package enum Event: Hashable, Sendable {
   case overridden(Safeguard, by: String)
   /// Later changes may do without these steps, which have no host left or are about to lose the last.
   case stepsWaived([StepPath], by: String)
+  /// A person has seen the edit with this mark, and has chosen to go on without it.
+  case originalKept(mark: String, by: String)
   /// The SHA-256 of local files that the run has yet to upload, by path; empty for a file that can't be read. Only
   /// those that are new or have changed are listed.
   case filesRead([String: String], FileReading)

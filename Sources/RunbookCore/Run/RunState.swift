@@ -236,7 +236,7 @@ package struct RunState: Sendable {
       let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
       let action = standingAction(of: id)?.id
       parts.taskLedger.update(id) { $0.retryChecks(of: action, rereading: outputs, at: time) }
-    case .noReturnOverridden, .runCopied: break
+    case .noReturnOverridden, .runCopied, .originalKept: break
     case .doubtSettled(let id, let decision, let by):
       retireAttempts(of: id)
       if decision == .accept, tasks[id]?.isBeingUndone == true {

@@ -7,6 +7,8 @@ package struct CorrectionReview: Sendable {
   package struct Wish: Sendable {
     package var rerun: [TaskName]
     package var accepted: [TaskName]
+    /// `--skip-rollback`
+    package var skipped: [TaskName] = []
     package var without: [String]
     package var rewinds: Bool
     /// The step to go back to, even if it has not changed.
@@ -47,6 +49,8 @@ package struct CorrectionReview: Sendable {
   private(set) var outdated: [Instance] = []
   /// The run's runbook with the edited code of what has failed in its rewind.
   private(set) var repair: Adoption?
+  /// The failed actions whose rollback the rewind may run or skip only at the operator's word.
+  private(set) var failures: [TaskID] = []
   private var isDecided: Bool = true
 
   private let wish: Wish
@@ -109,13 +113,15 @@ package struct CorrectionReview: Sendable {
       plan.map { $0.undone.isEmpty && $0.dropsNoResult } == true && review?.isSettled == true
     var rewinding =
       isNeedless && !mustRewind
-      ? nil : plan.map { RewindChoice($0, review, wish, in: state, by: person) }
+      ? nil : plan.map { RewindChoice($0, review, uploads: uploads, wish, in: state, by: person) }
     // What the edit contradicts can be taken back as well.
     if rewinding?.offer == nil, refusal == nil, case let contradicted = review?.contradicted ?? [],
       !contradicted.isEmpty
     {
       plan = possiblePlan(to: starts + contradicted, isAsked: mustRewind)
-      rewinding = plan.map { RewindChoice($0, review, wish, in: state, by: person) }
+      rewinding = plan.map {
+        RewindChoice($0, review, uploads: uploads, wish, in: state, by: person)
+      }
     }
     offer.rewinding = rewinding?.offer
     if let review, offer.rewinding != nil {
@@ -129,6 +135,7 @@ package struct CorrectionReview: Sendable {
       !mustRewind && !isNamed && plan?.isHarmless == true && offer.rewinding != nil
     if let rewinding, mustRewind || offer.isAutomatic {
       (rewind, adoption, used) = (rewinding.rewind, rewinding.review, rewinding.used)
+      failures = rewinding.failures
       if offer.isAutomatic { unnamed = review?.undecided ?? [] }
       // `--adopt` alone may replace the edit that a rewind is for, but not take it further back.
       let isCovered = underway.map { Set($0.places) == Set(rewinding.rewind.places) } ?? true

@@ -48,7 +48,11 @@ struct KeepChoice {
     let gone = unnamed.filter(\.isGone).map(\.step)
     let others = unnamed.filter { !$0.isGone }.map(\.step)
     // A step that has gained an output can't be accepted.
-    let ways = [(again, stays + others + gone), (again + others, stays + gone)]
+    var ways = [(again, stays + others + gone), (again + others, stays + gone)]
+    let stretch = Stretch(from: outdated, in: state.index)
+    if case let guards = guardsToRepeat(in: stretch, state), !guards.isEmpty {
+      ways.insert((again + guards, stays + others.filter { !guards.contains($0) } + gone), at: 0)
+    }
     for (rerun, accepted) in ways {
       let complete =
         unnamed.isEmpty
@@ -64,6 +68,7 @@ struct KeepChoice {
           in: state.assuming([.resultsKept(from: outdated), .adopted(complete.adoption)]))
       var keeping = CorrectionOffer.Keeping(
         rerun: rerun.withoutRepeats, accepted: accepted.withoutRepeats, mixed: mixed)
+      describe(&keeping, in: stretch, state)
       let renaming = StepRenaming(names: complete.adoption.renamed)
       for id in state.reopenable
       where ActionStanding(of: id, in: state) == .done
@@ -78,6 +83,37 @@ struct KeepChoice {
       return keeping
     }
     return nil
+  }
+
+  /// The guards that rest on the correction, up to the first read that does. That read keeps its old value, since a
+  /// kept change may have replaced what it has read, so a guard after it would prove nothing.
+  private func guardsToRepeat(in stretch: Stretch, _ state: RunState) -> [StepPath] {
+    let named = Set(
+      unnamed.filter { !$0.isGone && $0.tasks.contains { stretch.contains($0.instance) } }.map(
+        \.step))
+    return state.index.steps.filter { named.contains($0.path) }.prefix { $0.outputs.isEmpty }
+      .filter { $0.isReadOnlyGuard && $0.rollbackText == nil && !$0.isChange }.map(\.path)
+  }
+
+  private func describe(
+    _ keeping: inout CorrectionOffer.Keeping, in stretch: Stretch, _ state: RunState
+  ) {
+    let again = keeping.rerun.map { TaskName($0) }
+    let finished = stretch.tasks(in: state).filter { $0.hasSucceeded && !$0.isUndoneWell }.map(\.id)
+    // Outside the stretch, a name that is needed stands for a skipped guard, or for one behind a point of no return.
+    let named = unnamed.filter { $0.isGone || !state.rollbacks.isEmpty }.flatMap(\.tasks)
+    for path in (finished + named).filter({ again.meaning([$0], in: state).isEmpty }).map(\.step)
+      .withoutRepeats
+    {
+      let guards = state.index.guards(in: Instance(path))
+      if guards.isEmpty {
+        if state.index.step(path)?.isUndoneAtEnd != true { keeping.stays.append(path) }
+      } else {
+        // Named approvers are always asked again.
+        keeping.guardsPassed += guards.filter { $0.answerers == nil }.map(\.path)
+      }
+    }
+    keeping.isExact = outdated.isEmpty
   }
 
   /// The skipped places with a guard. `DueQuestions` looks after those with named approvers.

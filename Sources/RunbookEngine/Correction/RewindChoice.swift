@@ -9,18 +9,26 @@ struct RewindChoice {
   private(set) var offer: CorrectionOffer.Rewinding?
   let used: Set<TaskName>
   let isDecided: Bool
+  /// The failed actions in its way whose rollback needs a reason.
+  let failures: [TaskID]
 
-  /// - Parameter edit: its review for the run as it is.
+  /// - Parameters:
+  ///   - edit: its review for the run as it is.
+  ///   - uploads: the tasks whose file has changed.
   init(
-    _ plan: RewindPlan, _ edit: AdoptionReview?, _ wish: CorrectionReview.Wish, in state: RunState,
-    by person: String
+    _ plan: RewindPlan, _ edit: AdoptionReview?, uploads: [TaskID], _ wish: CorrectionReview.Wish,
+    in state: RunState, by person: String
   ) {
+    failures = plan.undone.filter { id in
+      state.tasks[id].map { $0.hasFailed && $0.undo == .none } == true && !state.isLeftBehind(id)
+        && !state.reinstated.contains(id) && state.rollbackLacksReason(id)
+    }
     let earlier = state.corrections.stretch(in: state.index)
     // What the rewind underway keeps stays kept, unless `--rerun` names it now.
     let held = state.corrections.rewind?.kept ?? []
     let open = plan.irreversible.filter { earlier?.contains($0.instance) != true } + held
     // An `--accept` that was meant for keeping the whole run must not turn up in the command that rewinds it.
-    let rerun = wish.asksForRewind ? wish.rerun.meaning(open, in: state) : []
+    let rerun = wish.asksForRewind ? wish.rerun.meaning(open + failures, in: state) : []
     let accepted = wish.asksForRewind ? wish.accepted.meaning(open, in: state) : []
     let kept =
       open.filter { id in
@@ -39,19 +47,45 @@ struct RewindChoice {
       // The edit may contradict only the steps that were to be kept.
       let plain = CorrectionReview.Wish(
         rerun: wish.rerun + kept.map(\.step).withoutRepeats.map { TaskName($0) }, rewinds: true)
-      if !kept.isEmpty { offer = RewindChoice(plan, edit, plain, in: state, by: person).offer }
+      if !kept.isEmpty {
+        offer = RewindChoice(plan, edit, uploads: uploads, plain, in: state, by: person).offer
+      }
       return
     }
     offer = CorrectionOffer.Rewinding(
       plan: plan, kept: kept,
       rerun: rerun.map(\.description) + undecided.map(\.step).withoutRepeats,
       accepted: accepted.map(\.description))
-    guard let edit, review != nil, case let again = open.filter({ !kept.contains($0) }),
-      !again.isEmpty
-    else { return }
-    let keeping = Rewind(places: rewind.places, kept: kept + again, by: person)
-    offer?.mayKeep =
-      Self.accepting(edit, in: state.assuming([.rewindStarted(keeping), .rewindEnded])).isSettled
+    let unnamed = failures.filter { (rerun + wish.skipped).meaning([$0], in: state).isEmpty }
+    offer?.failures = unnamed
+    offer?.skipped = plan.undone.filter { !wish.skipped.meaning([$0], in: state).isEmpty }
+    let (places, isEdited) = (rewind.places, review != nil)
+    func mayKeep(_ ids: [TaskID]) -> Bool {
+      guard let edit, isEdited, !ids.isEmpty else { return true }
+      let keeping = Rewind(places: places, kept: kept + ids, by: person)
+      return Self.accepting(edit, in: state.assuming([.rewindStarted(keeping), .rewindEnded]))
+        .isSettled
+    }
+    func differs(_ id: TaskID) -> Bool {
+      uploads.contains(id) || edit?.changesAction(of: id) == true
+    }
+    // A correction that changes a failed action was probably meant for that, and not for what has succeeded.
+    let mendsFailure = plan.stretch.tasks(in: state).contains {
+      $0.hasFailed && $0.isTouched && differs($0.id)
+    }
+    let wanted = Set(
+      undecided.filter { id in
+        !mendsFailure && differs(id)
+          || state.index.step(id.step).map { $0.isSafeToRepeat || !$0.unless.isEmpty } == true
+      }.map(\.step))
+    let spared = undecided.filter { !wanted.contains($0.step) }
+    let suspects = Set(
+      spared.filter { differs($0) || state.tasks[$0]?.hasFailed == true }.map(\.step))
+    let mayKeepAll = mayKeep(open.filter { !kept.contains($0) })
+    offer?.mayKeep = mayKeepAll
+    guard mayKeepAll || mayKeep(spared) else { return }
+    offer?.spared = spared.map(\.step).withoutRepeats
+    offer?.unaffected = spared.map(\.step).withoutRepeats.filter { !suspects.contains($0) }
   }
 
   /// What is left after a rewind differs in nothing that bears on its result, or was kept by name.

@@ -42,6 +42,16 @@ package struct Host: Codable, Hashable, Sendable {
   }
 }
 
+/// The files of `--input @FILE` that can be read again, which a pipe can't.
+package struct InputFiles: Codable, Hashable, Sendable {
+  /// Absolute, in the order given. A later file overrides an earlier one.
+  package var paths: [String] = []
+  /// The inputs whose values come from them.
+  package var names: [String] = []
+
+  package init() {}
+}
+
 /// The hosts and inputs that a plan was bound to when its run began. Never holds a secret.
 package struct Binding: Codable, Hashable, Sendable {
   package var hosts: [Host]
@@ -52,6 +62,8 @@ package struct Binding: Codable, Hashable, Sendable {
   package var givenInputs: [String]?
   /// Those of them that come from the run's environment. A new run and an adoption take its present values.
   package var environmentInputs: [String]?
+  /// Nil unless the operator has given inputs in files.
+  package var inputFiles: InputFiles?
   /// The hosts that `--limit` removed from each group; nil if it removed none.
   package var lost: [GroupID: [String]]?
   /// Names and addresses of each group before `--limit`, which `$db` and `$db_addresses` still list. Nil if

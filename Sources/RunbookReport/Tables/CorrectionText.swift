@@ -23,43 +23,83 @@ package struct CorrectionText {
   }
 
   private var effects: [Line] {
+    let words = ReportWords(.en)
+    return (headline(words).map { [Line($0)] } ?? [])
+      + sections(words).flatMap { rows($0.label, $0.texts, $0.isWarning ? .attention : .strong) }
+  }
+
+  /// How far a rewind goes back; nil if none is needed.
+  package func headline(_ words: ReportWords) -> String? {
     if let point = offer.barrier {
-      return [Line("The run can't rewind: it has crossed the point of no return at \(point.path).")]
+      return words(
+        "The run can't rewind: it has crossed the point of no return at \(point.path).",
+        "Pas de retour en arrière : le point de non-retour \(point.path) est franchi.")
     }
-    guard let rewinding = offer.rewinding else { return [] }
-    let plan = rewinding.plan
-    let starts = plan.stretch.starts.map {
-      name(of: $0.path) + state.place([TaskID($0.path, batch: $0.batch)])
+    guard let rewinding = offer.rewinding else { return nil }
+    let starts = Words.list(
+      rewinding.plan.stretch.starts.map {
+        name(of: $0.path) + state.place([TaskID($0.path, batch: $0.batch)])
+      })
+    guard offer.isAutomatic else {
+      return words("A rewind goes back to \(starts):", "Un retour en arrière remonte à \(starts) :")
     }
-    let again = plan.repeated.filter { !rewinding.kept.contains($0) && !state.isLeftBehind($0) }
-    let reached: [TaskID] = plan.undone.filter { !state.isLeftBehind($0) }
+    let again = names(repeated(by: rewinding))
+    let repeats = again.isEmpty ? "" : ", and repeats " + Words.list(again, most: 8)
+    return words(
+      "Nothing needs undoing, so the run goes back to \(starts)\(repeats).",
+      "Il n'y a rien à défaire : l'exécution reprend à \(starts).")
+  }
+
+  /// What a rewind does with each step, the worst first.
+  package func sections(_ words: ReportWords) -> [(label: String, texts: [String], isWarning: Bool)]
+  {
+    guard let rewinding = offer.rewinding, offer.barrier == nil, !offer.isAutomatic else {
+      return []
+    }
+    let (plan, again) = (rewinding.plan, repeated(by: rewinding))
+    let reached: [TaskID] = plan.undone.filter {
+      !state.isLeftBehind($0) && !(rewinding.failures + rewinding.skipped).contains($0)
+    }
     let undone: [TaskID] = reached.filter { state.tasks[$0]?.isBackupGone != true }
     let lost: [String] = names(reached.filter { state.tasks[$0]?.isBackupGone == true })
-      .map { "\($0): \(RollbackPreview.lostBackup.english)" }
-    if offer.isAutomatic {
-      let repeats = again.isEmpty ? "" : ", and repeats " + Words.list(names(again), most: 8)
-      return [
-        Line("Nothing needs undoing, so the run goes back to \(Words.list(starts))\(repeats).")
-      ]
-    }
+      .map { "\($0): \(words(RollbackPreview.lostBackup))" }
     let stays = ReportPage.grouped(plan.irreversible.filter(Set(again).contains), by: \.step).map {
-      ids in
-      let step = state.index.step(ids[0].step)
-      return "\(ids[0].step)\(state.place(ids)) (\(step?.reasonForNoRollback ?? "")); it runs again"
-        + (step?.unless.isEmpty == false ? " if its `unless` lets it" : "")
-        + (rewinding.mayKeep ? ", unless you --accept it" : "")
+      "\($0[0].step)\(state.place($0)) (\(state.index.step($0[0].step)?.reasonForNoRollback ?? ""))"
+    }
+    let failed = ReportPage.grouped(rewinding.failures, by: \.step).flatMap { ids in
+      [
+        "\(ids[0].step)\(state.place(ids))"
+          + words(
+            ": its rollback may destroy what was there before",
+            " : la défaire peut détruire l'existant")
+      ]
+        + RollbackCode(of: ids[0], in: state).lines.map { "  " + $0 }
     }
     let mixed = undone.compactMap { MixedRollback(of: $0, in: state) }.withoutRepeats
-    let old = undone.map(\.step).withoutRepeats.filter(rewinding.oldRollbacks.contains)
-    return [Line("A rewind goes back to \(Words.list(starts)):")]
-      + rows("can't undo", lost + stays, .attention)
-      + rows("asks first", mixed.map(\.text), .attention)
-      + rows(
-        "old code", old.map { "\($0) is undone with its old rollback, not the edited one" },
-        .attention)
-      + rows("first runs", names(state.reinstatements(toUndo: undone)))
-      + rows("undoes", names(undone))
-      + rows("repeats", names(again)) + rows("keeps", names(rewinding.kept))
+    let old = undone.map(\.step).withoutRepeats.filter(rewinding.oldRollbacks.contains).map {
+      words(
+        "\($0) is undone with its old rollback, not the edited one",
+        "\($0) est défaite avec son ancien code")
+    }
+    let all: [(label: String, texts: [String], isWarning: Bool)] = [
+      (words("can't undo", "irréversible"), lost + stays, true),
+      (words("has failed", "a échoué"), failed, true),
+      (words("asks first", "demande d'abord"), mixed.map(\.text), true),
+      (words("old code", "ancien code"), old, true),
+      (words("first runs", "exécute d'abord"), names(state.reinstatements(toUndo: undone)), false),
+      (words("leaves", "laisse"), names(rewinding.skipped), true),
+      (words("undoes", "défait"), names(undone), false),
+      (
+        words("repeats", "refait"), names(again.filter { !rewinding.spared.contains($0.step) }),
+        false
+      ),
+      (words("keeps", "garde"), names(rewinding.kept), false),
+    ]
+    return all.filter { !$0.texts.isEmpty }
+  }
+
+  private func repeated(by rewinding: CorrectionOffer.Rewinding) -> [TaskID] {
+    rewinding.plan.repeated.filter { !rewinding.kept.contains($0) && !state.isLeftBehind($0) }
   }
 
   /// What keeping would mean for the steps that have failed after their action.
@@ -82,45 +122,16 @@ package struct CorrectionText {
       + mixed.prefix(8).map { Line("  " + $0.text) }
   }
 
-  /// One complete command for each way that is open; the rewind is the last.
+  /// One complete command for each choice.
   ///
-  /// - Parameters:
-  ///   - given: the other options of the command, to be repeated: ` --input version=v3`.
-  ///   - mark: identifies the edit.
-  package func choices(given: String, mark: String) -> [Line] {
-    func command(_ words: [String], _ rerun: [String], _ accepted: [String], _ mark: String)
-      -> String
-    {
-      let all = words + rerun.flatMap { ["--rerun", $0] } + accepted.flatMap { ["--accept", $0] }
-      let options = all.map { " " + Commands.quoted($0) }.joined()
-      return commands.resume(state.runID, options + given + " --yes --seen " + mark)
+  /// - Parameter given: the other options of the command, to be repeated: ` --input version=v3`.
+  package func lines(of choices: [CorrectionChoice], given: String) -> [Line] {
+    choices.flatMap { choice in
+      let options = choice.arguments.map { " " + Commands.quoted($0) }.joined()
+      return Line("To \(choice.text):  ")
+        .ending(
+          with: commands.resume(state.runID, options + given + " --yes --seen " + choice.mark))
     }
-    var lines: [Line] = []
-    if offer.isAutomatic || offer.rewinding == nil && offer.keeping?.accepted.isEmpty == true {
-      return Line("Nothing was changed. To continue with the edited runbook:  ")
-        .ending(with: command(["--adopt"], offer.keeping?.rerun ?? [], [], mark))
-    }
-    if let keeping = offer.keeping {
-      lines += Line("To keep what is finished as it ran, and use the edit only for the rest:  ")
-        .ending(with: command(["--adopt"], keeping.rerun, keeping.accepted, mark))
-    }
-    if let rewinding = offer.rewinding {
-      let mark = offer.rewindMark(editMark: mark)
-      // No edit can mend these, so the rewind may fail in the same way again.
-      let failed = given.contains(" --skip-rollback ") ? [] : state.skippableRollbacks
-      let stuck = failed.filter { state.tasks[$0]?.isUndoneBadly == true }
-        .map(\.step).withoutRepeats.filter(rewinding.oldRollbacks.contains)
-      if !stuck.isEmpty {
-        let words = offer.rewindWords + stuck.flatMap { ["--skip-rollback", $0] }
-        lines += Line(
-          "To rewind without the old rollback of \(Words.list(stuck)), which has failed:  "
-        )
-        .ending(with: command(words, rewinding.rerun, rewinding.accepted, mark))
-      }
-      lines += Line(stuck.isEmpty ? "To rewind:  " : "To try that rollback again:  ")
-        .ending(with: command(offer.rewindWords, rewinding.rerun, rewinding.accepted, mark))
-    }
-    return [Line("Nothing was changed.")] + lines
   }
 
   /// A block without a name is known by its first words.
@@ -134,7 +145,7 @@ package struct CorrectionText {
     ReportPage.grouped(ids, by: \.step).map { $0[0].step + state.place($0) }
   }
 
-  private func rows(_ label: String, _ texts: [String], _ tone: Tone = .strong) -> [Line] {
+  private func rows(_ label: String, _ texts: [String], _ tone: Tone) -> [Line] {
     let most = 12
     let shown =
       texts.count > most

@@ -220,6 +220,8 @@ package struct HistoryRows {
     case .approvalLapsed(let id):
       answered.remove(id)
       decide(id, time, .event, words("to be asked again: the proposal has changed", "à redemander : la proposition a changé"))
+    case .originalKept(_, let by):
+      add(time, .decision, words("goes on with the original, despite an edit", "continue avec la version d'origine, malgré une modification"), by: by)
     case .stepsWaived(let steps, let by):
       add(time, .decision, words("goes on without ", "continue sans ") + Words.list(steps, most: 12), by: by)
     case .overridden(let safeguard, let by):

@@ -121,7 +121,7 @@ package struct Commands: Hashable, Sendable {
 
   package func gc() -> String { "reprise gc" + stateFlags + hostFlags }
 
-  func stop(_ run: String) -> String { "reprise stop \(run)" + stateFlags }
+  package func stop(_ run: String) -> String { "reprise stop \(run)" + stateFlags }
 
   package func cancel(_ run: String) -> String { "reprise cancel \(run)" + stateFlags }
 

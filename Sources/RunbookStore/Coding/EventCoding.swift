@@ -177,6 +177,7 @@ extension Event {
     case "taskReinstated": self = try .taskReinstated(json("task"))
     case "checksRetried": self = try .checksRetried(json("task"), by: json("by"))
     case "noReturnOverridden": self = try .noReturnOverridden(by: json("by"), file: json("file"))
+    case "originalKept": self = try .originalKept(mark: json("mark"), by: json("by"))
     case "stepsWaived": self = try .stepsWaived(json("steps"), by: json("by"))
     case "overridden": self = try .overridden(json("safeguard"), by: json("by"))
     case "filesRead":
@@ -340,6 +341,7 @@ extension JSONWriter {
     case .checksRetried(let task, let by): fields(("event", "checksRetried"), ("task", task), ("by", by))
     case .noReturnOverridden(let by, let file):
       fields(("event", "noReturnOverridden"), ("by", by), ("file", file))
+    case .originalKept(let mark, let by): fields(("event", "originalKept"), ("mark", mark), ("by", by))
     case .stepsWaived(let steps, let by): fields(("event", "stepsWaived"), ("steps", steps), ("by", by))
     case .overridden(let safeguard, let by): fields(("event", "overridden"), ("safeguard", safeguard), ("by", by))
     case .filesRead(let checksums, let reading):

@@ -19,7 +19,7 @@ import RunbookReport
 
   private func answer(_ visit: Visit) async throws -> Response {
     let body = try JSONBody(
-      visit, fields: ["seen", "task", "answer", "comment", "value", "resume"])
+      visit, fields: ["seen", "task", "answer", "comment", "value", "resume", "original"])
     let (word, comment) = try (body.required("answer"), body.string("comment"))
     guard ["yes", "no"].contains(word) else {
       throw JSONBody.invalid("`answer` must be \"yes\" or \"no\".")
@@ -31,7 +31,8 @@ import RunbookReport
       task: body.required("task"), isYes: word == "yes", comment: comment,
       value: body.string("value"), resumes: body["resume"] == nil ? nil : body.flag("resume"))
     let outcome = try await control.answer(
-      answer, on: visit.parameter("run"), seen: body.required("seen"), by: visit.guest)
+      answer, on: visit.parameter("run"), seen: body.required("seen"),
+      original: body.flag("original"), by: visit.guest)
     return try await response(to: outcome, visit)
   }
 
@@ -56,6 +57,7 @@ import RunbookReport
       fields.insert("without")
     }
     if !Safeguard.overridable(by: name).isEmpty { fields.formUnion(["override", "secrets"]) }
+    if takesTask || name == "resume" { fields.insert("original") }
     let body = try JSONBody(visit, fields: fields)
     let options = try Set(possible.filter { try body.flag($0.rawValue) })
     let seen = try body.required("seen")
@@ -69,7 +71,7 @@ import RunbookReport
     else { throw RunControl.Refusal.notAvailable }
     let outcome = try await control.decide(
       decision, overriding: body.overrides(of: name), secrets: body.scalars("secrets"),
-      on: visit.parameter("run"), seen: seen,
+      on: visit.parameter("run"), seen: seen, original: body.flag("original"),
       by: visit.guest)
     return try await response(to: outcome, visit)
   }

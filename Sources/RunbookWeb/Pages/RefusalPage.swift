@@ -1,16 +1,18 @@
 import Hummingbird
+import RunbookApp
 import RunbookCore
 import RunbookReport
 
 /// Says why a decision or a start came to nothing, in the words of the command that refused it.
 enum RefusalPage {
   static func body(
-    _ reason: String, back: String, offer: Markup = "", language: ReportWords.Language
+    _ reason: String, details: Markup = "", back: String, offer: Markup = "",
+    language: ReportWords.Language
   ) -> Markup {
     let words = ReportWords(language)
     return """
       <article class="card confirmation attention"><h1>\(title(language))</h1>
-      <pre role="alert">\(reason)</pre>
+      <pre role="alert">\(reason)</pre>\(details)
       <div class="buttons">\(offer)<a class="button" href="\(back)">\(words("Back", "Retour"))</a></div></article>
       """
   }
@@ -45,20 +47,51 @@ extension Visit {
     guard mayOverride else {
       return page(refusing: blackout.refusal, back: Markup.address("run", run))
     }
-    var fields = form.filter { !SecretFields.isField($0.key) }
     let names = blackout.safeguards.map(\.rawValue)
-    fields["override"] = (names + [form["override"]].compactMap(\.self)).joined(separator: ",")
-    let offer: Markup = """
-      <form method="post">\(fields.sorted { $0.key < $1.key }.map(Markup.hidden))\
-      \(SecretFields(ids: SecretFields.read(form).keys.sorted(), isRequired: true, words: words).markup)\
-      <button class="danger primary">\(words("Override", "Passer outre"))\(words.colon) \(names.joined(separator: ", "))</button></form>
-      """
+    let offer = sameForm(
+      adding: ["override": (names + [form["override"]].compactMap(\.self)).joined(separator: ",")],
+      "<button class=\"danger primary\">\(words("Override", "Passer outre"))\(words.colon) \(names.joined(separator: ", "))</button>"
+    )
     return page(refusing: blackout.reason, back: Markup.address("run", run), offer: offer)
   }
 
-  func page(refusing reason: String, back: String, offer: Markup = "") -> Response {
+  /// Shows an edit that the run has not taken, and offers both versions.
+  func page(refusing edit: PendingEdit, mayCorrect: Bool, run: String) -> Response {
+    let reason =
+      edit.problem == nil
+      ? words(
+        "Something that this run uses has been edited. Choose a version.",
+        "Un fichier de cette exécution a été modifié. Choisissez une version.")
+      : words(
+        "Something that this run uses has been edited, and has a mistake now.",
+        "Un fichier de cette exécution a été modifié, et contient une erreur.")
+    let review: Markup? =
+      mayCorrect && edit.problem == nil
+      ? "<a class=\"button primary\" href=\"\(Markup.address("run", run, "inputs"))\">\(words("Use the edit…", "Utiliser la modification…"))</a>"
+      : nil
+    let original = sameForm(
+      adding: ["original": "yes"],
+      "<button>\(words("Go on with the original", "Continuer avec la version d'origine"))</button>")
+    return page(
+      refusing: reason,
+      details: DifferenceTable(difference: edit.difference, files: edit.files, words: words).markup,
+      back: Markup.address("run", run), offer: "\(review)\(original)")
+  }
+
+  /// Secrets are typed again, since no page may contain one.
+  private func sameForm(adding more: [String: String], _ button: Markup) -> Markup {
+    let fields = form.filter { !SecretFields.isField($0.key) }.merging(more) { $1 }
+    return """
+      <form method="post">\(fields.sorted { $0.key < $1.key }.map(Markup.hidden))\
+      \(SecretFields(ids: SecretFields.read(form).keys.sorted(), isRequired: true, words: words).markup)\(button)</form>
+      """
+  }
+
+  func page(refusing reason: String, details: Markup = "", back: String, offer: Markup = "")
+    -> Response
+  {
     var response = page(
-      RefusalPage.body(reason, back: back, offer: offer, language: language),
+      RefusalPage.body(reason, details: details, back: back, offer: offer, language: language),
       title: RefusalPage.title(language))
     response.status = .conflict
     return response

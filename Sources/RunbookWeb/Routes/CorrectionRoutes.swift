@@ -9,8 +9,15 @@ import RunbookReport
   let control: RunControl
 
   func register(on routes: RouterGroup<Visit>) {
-    routes.get("inputs") { try await form($1) }
+    routes.get("inputs") { try await open($1) }
     routes.post("inputs") { try await submit($1) }
+  }
+
+  /// The form starts with any edit of the run's files. One that can't be taken gets its message when it is sent.
+  private func open(_ visit: Visit) async throws -> Response {
+    let correction = try? await control.correction(
+      of: visit.parameter("run"), inputs: [:], words: visit.words, by: visit.guest)
+    return try await form(visit, correction: correction?.mark == nil ? nil : correction)
   }
 
   private func form(_ visit: Visit, correction: InputCorrection? = nil, refusal: String? = nil)
@@ -45,15 +52,14 @@ import RunbookReport
       return try await form(visit, refusal: text)
     }
     do {
-      let rewinds = visit.form["do"] == "rewind"
       let correction = try await control.correction(
-        of: id, inputs: changed, choices: rewinds ? [:] : CorrectionPage.choices(in: visit.form),
-        by: visit.guest)
-      guard rewinds || visit.form["do"] == "resume" else {
+        of: id, inputs: changed, words: visit.words, by: visit.guest)
+      guard visit.form["do"] == "resume" else {
         return try await form(visit, correction: correction)
       }
       let seen = correction.mark.map { CorrectionPage.seen($0, correction.run) }
-      guard let chosen = rewinds ? correction.rewinding : correction, rewinds || chosen.isDecided,
+      guard let number = visit.form["way"].flatMap({ Int($0) }),
+        correction.ways.indices.contains(number),
         seen != nil, visit.form["seen"] == seen
       else {
         let text = visit.words(
@@ -61,8 +67,8 @@ import RunbookReport
           "Ce ne sont pas les changements que vous aviez vus, ou un choix manque.")
         return try await form(visit, correction: correction, refusal: text)
       }
-      try await control.apply(
-        chosen, secrets: SecretFields.read(visit.form),
+      try await control.take(
+        correction.ways[number], for: correction.run, secrets: SecretFields.read(visit.form),
         overriding: Safeguard.all(in: visit.form).filter(
           Safeguard.overridable(by: "rewind").contains),
         by: visit.guest)

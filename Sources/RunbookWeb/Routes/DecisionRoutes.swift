@@ -30,7 +30,8 @@ import RunbookReport
       let answer = RunControl.Answer(
         task: task, isYes: word == "yes", comment: form["comment"], value: form["value"],
         resumes: form["resume"] == "yes" ? true : form["may_resume"].map { _ in false })
-      return try await control.answer(answer, on: run, seen: seen, by: visit.guest)
+      return try await control.answer(
+        answer, on: run, seen: seen, original: form["original"] == "yes", by: visit.guest)
     }
   }
 
@@ -54,6 +55,7 @@ import RunbookReport
     return try await redirect(visit, askingAgainAt: decision) {
       try await control.decide(
         decision, overriding: overrides, secrets: SecretFields.read(form), on: $0, seen: seen,
+        original: form["original"] == "yes",
         by: visit.guest)
     }
   }
@@ -82,6 +84,10 @@ import RunbookReport
         note = "reworded"
       case .lacks: throw refusal
       case .blackout(let blackout): return try await page(refusing: blackout, visit)
+      case .edited(let edit):
+        let roles = try await visit.guest.roles(on: runs.facts(of: run).state)
+        return visit.page(
+          refusing: edit, mayCorrect: roles.isSuperset(of: InputCorrection.roles), run: run)
       case .forbiddenPath: note = "path"
       case .beingTakenOver: note = "takeover"
       case .notAsked: note = "answered"

@@ -89,6 +89,11 @@ struct RequestFailure {
     case .notApprover: (.forbidden, "notApprover", "You are not an approver for that question.")
     case .blackout(let blackout):
       (.conflict, blackout.isAboutOtherRuns ? "collision" : "blackout", blackout.refusal)
+    case .edited(let edit):
+      (
+        .conflict, "edited",
+        "Nothing was done, because somebody has edited \(edit.subject). Take the edit on the run's page, or send `\"original\": true` to go on without it."
+      )
     case .lacks(let role): (.forbidden, "forbidden", role.lack)
     case .laterRuns(let ids): (.conflict, "laterRuns", Blackout(laterRuns: ids).refusal)
     case .forbiddenPath(let reason): (.conflict, "invalidValue", reason)

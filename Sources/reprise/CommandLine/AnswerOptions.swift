@@ -30,7 +30,7 @@ struct AnswerOptions: ParsableArguments {
 
 extension PresetAnswer {
   /// Throws unless the run may still ask this person for such a value.
-  func check(against state: RunState) throws(CommandError) {
+  func check(against state: RunState, _ commands: Commands) throws(CommandError) {
     guard case .next(let name) = target else { return }
     let open = state.index.steps.filter {
       $0.askedValue != nil && state.tasks[TaskID($0.path)]?.confirmedBy == nil
@@ -38,6 +38,14 @@ extension PresetAnswer {
     let named = open.filter { $0.askedValue?.name == name }
     let waiting = named.first { step in state.questions.contains { $0.step == step.path } }
     guard let step = waiting ?? named.first(where: fits) ?? named.first else {
+      if let answered = state.index.steps.first(where: { $0.askedValue?.name == name }) {
+        let wish = ["--rewind-to", answered.path, "--answer", name + "=" + text].map {
+          " " + Commands.quoted($0)
+        }.joined()
+        throw .usage(
+          "`\(state.plan.name)` has no unanswered `ask \(name)`",
+          help: "to go back and change the answer: `\(commands.resume(state, wish))`")
+      }
       let names = open.compactMap { $0.askedValue?.name }
       throw .usage(
         "`\(state.plan.name)` has no unanswered `ask \(name)`",

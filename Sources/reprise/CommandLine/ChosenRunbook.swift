@@ -39,7 +39,8 @@ struct ChosenRunbook: ParsableArguments {
     var (binding, warnings) = try RunbookDirectory.bind(
       loaded, inventory: placed.inventory, inputs: placed.inputs, limit: limit.words,
       onlyAllowed: onlyAllowed)
-    binding.environmentInputs = Set(placed.inputs.keys).subtracting(try given.values().keys).sorted().unlessEmpty
+    let (own, files) = try given.read(for: loaded.plan.inputs)
+    (binding.environmentInputs, binding.inputFiles) = (Set(placed.inputs.keys).subtracting(own.keys).sorted().unlessEmpty, files)
     if !warnings.isEmpty {
       Output.error.write(DiagnosticRenderer.render(warnings, color: style.isColored) + "\n")
     }

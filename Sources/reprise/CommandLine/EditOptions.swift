@@ -6,6 +6,8 @@ struct EditOptions: ParsableArguments {
   var adopt: Bool = false
   @Flag(help: "Like --adopt, but first undo the run back to the first step that differs.")
   var rewind: Bool = false
+  @Flag(help: "Go on with the version that the run has stored, although something was edited.")
+  var original: Bool = false
   @Option(
     help: ArgumentHelp(
       "Undo the run back to this step or phase, and go forward again.", valueName: "step[#batch]"))

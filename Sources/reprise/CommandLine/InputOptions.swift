@@ -1,6 +1,7 @@
 import ArgumentParser
 import RunbookApp
 import RunbookCore
+import RunbookSystem
 
 /// The options of `run` and `plan` that give a runbook its inputs and inventory.
 struct InputOptions: ParsableArguments {
@@ -14,11 +15,26 @@ struct InputOptions: ParsableArguments {
 
   /// - Parameter declared: the runbook's inputs, whose types tell how a file's values are meant.
   func values(for declared: @autoclosure () -> [InputDeclaration] = []) throws(CommandError) -> [String: String] {
+    try read(for: declared()).values
+  }
+
+  /// The values, and the files that some of them come from.
+  func read(
+    for declared: @autoclosure () -> [InputDeclaration] = []
+  ) throws(CommandError) -> (values: [String: String], files: InputFiles?) {
+    var files = InputFiles()
     var values: [String: String] = [:]
     var fromFiles: [String: String] = [:]
     for input in inputs {
       if !input.utf8.contains(UInt8(ascii: "=")), let file = try ArgumentFile.read(input) {
-        fromFiles.merge(try InputFile(file).values(for: declared())) { $1 }
+        let read = try InputFile(file).values(for: declared())
+        fromFiles.merge(read) { $1 }
+        files.names.removeAll { read[$0] != nil }
+        // `/dev/stdin` may be a file now, and something else for a later command.
+        if TextFile.isFile(file.name), !file.name.hasPrefix("/dev/"), !file.name.hasPrefix("/proc/") {
+          files.paths.append(Path.whole(file.name))
+          files.names += read.keys.sorted()
+        }
         continue
       }
       let parts: [String] = input.pieces(between: "=", maxSplits: 1)
@@ -30,6 +46,7 @@ struct InputOptions: ParsableArguments {
         throw .usage("--input \(name) is given twice", help: "pass it only once")
       }
     }
-    return fromFiles.merging(values) { $1 }
+    files.names.removeAll { values[$0] != nil }
+    return (fromFiles.merging(values) { $1 }, files.paths.isEmpty ? nil : files)
   }
 }

@@ -17,6 +17,9 @@ struct ApproveCommand: Command {
       If the run has no process, the answer is stored: `reprise resume RUN` continues after an \
       approval and asks again after a denial. A running `reprise serve` or `reprise standby` continues an \
       approved run by itself, unless an operator has stopped it.
+
+      If the runbook, its inventory, a file of inputs or an uploaded file has been edited, nothing is approved \
+      without --original, and the command exits with 75.
       """)
 
   static let isOutputOnly = false
@@ -24,6 +27,7 @@ struct ApproveCommand: Command {
   @Argument(help: "A run id, id prefix or runbook name.") var run: String
   @Argument(help: "The name or path of a `confirm` step.") var step: String
   @Flag(help: "Deny instead of approving.") var deny = false
+  @Flag(help: "Approve the version that the run has stored, although something was edited.") var original: Bool = false
   @Option(help: ArgumentHelp("A comment to record in the history.", valueName: "text"))
   var comment: String?
   @Option(help: "The answer to an `ask`.") var value: String?
@@ -71,6 +75,14 @@ struct ApproveCommand: Command {
       try wanted.check(answer: value)
     } else if value != nil {
       throw CommandError.usage("`\(step)` does not ask for a value", help: "remove --value")
+    }
+    if !deny, !original, let edit = await PendingEdit(of: state, in: store), !edit.isPassedOver {
+      let stop = summary.owner == nil ? "" : common.commands.stop(summary.id) + " && "
+      let lines =
+        edit.lines(common.commands) + [Line("Nothing was approved.")] + Line("To review the edit, and choose:  ").ending(with: stop + common.commands.resume(state))
+        + Line("To approve the original:  ").ending(with: Commands.line(common.typedCommand + ["--original"]))
+      Output.error.write(lines.rendered(common.errorStyle))
+      return .stopped
     }
     let texts = state.wordings(of: state.questions(of: asked)).map(\.text)
     // Without `--seen`, the mark only makes sure that the texts printed are those answered.
@@ -168,7 +180,7 @@ struct ApproveCommand: Command {
     ).ending(
       with: deny
         ? common.commands.rollback(summary.id)
-        : common.commands.resume(try await store.state(of: summary.id)))
+        : common.commands.resume(try await store.state(of: summary.id), original ? " --original" : ""))
     let (output, style): (Output, Style) =
       json ? (.error, common.errorStyle) : (.standard, common.style)
     if try await store.summary(of: summary.id).state == .stopped(.answered) {

@@ -22,9 +22,10 @@ extension ResumeCommand {
   }
 
   /// The options that `otherOptions` leaves out.
-  private var decisions: [String] {
+  var decisions: [String] {
     let flags: [(String, Bool)] = [
-      ("--adopt", edits.adopt), ("--rewind", edits.rewind), ("--yes", consent.confirmsAll),
+      ("--adopt", edits.adopt), ("--rewind", edits.rewind), ("--original", edits.original),
+      ("--yes", consent.confirmsAll),
     ]
     let options: [(String, [String])] = [
       ("--rewind-to", edits.rewindTo.map { [$0] } ?? []), ("--rerun", decided.rerun),

@@ -15,23 +15,25 @@ struct ResumeCommand: Command {
       reprise resume 7f3c --rerun install     rerun a task in doubt
       reprise resume 7f3c --accept install    accept a task in doubt as done
       reprise resume 7f3c --without db-2      continue without a host that is gone
-      reprise resume 7f3c --adopt             continue with the edited runbook
-      reprise resume 7f3c --rewind            the same, from the first step that differs
+      reprise resume 7f3c --input version=3   correct an input: shows the choices
+      reprise resume 7f3c --rewind            take an edit, from the first step that differs
+      reprise resume 7f3c --original          go on without the edit
 
       Without RUN, resumes the most recent run if it is resumable and stopped less than a day ago. \
       Otherwise, or if that is an `exec` and a runbook has stopped too, it lists the resumable \
       runs, starts nothing and exits with 64.
 
-      A run keeps its original runbook, inventory and inputs, and its --identity, --known-hosts \
+      A run keeps its --identity, --known-hosts \
       and --transport unless you override them. Completed tasks are left alone, running actions \
       are reattached, and failed tasks are retried; an action that has succeeded is not repeated. If it could undo the work of \
       later runs, it names them and asks. Without a terminal it exits with 75.
 
-      `--adopt` shows how the edited runbook differs and asks for confirmation (`--yes` confirms \
-      only that, and undoes nothing). If a finished step differs, it exits with 75 and prints two \
-      commands. `--rewind` undoes the run back to that step and goes forward again; a step with \
-      `no rollback` in the way needs `--rerun` or `--accept`. `--adopt --accept STEP` keeps what is \
-      finished. Exits with 65 if the edit can't be taken without a rewind, or at all.
+      If the runbook, its inventory, a file of inputs or an uploaded file has been edited, nothing starts \
+      until you have chosen a version. A terminal asks; otherwise it prints a command for each choice and exits with 75. \
+      `--rewind` undoes the run back to the first step that differs, and goes forward again; a step with \
+      `no rollback` in the way needs `--rerun` or `--accept`. `--adopt` undoes nothing, and needs \
+      `--accept STEP` for a finished step that differs. With either, `--yes` confirms only the correction. \
+      Exits with 65 if the edit can't be taken without a rewind, or at all.
 
       With `--limit` nothing starts on other hosts. Later steps wait until a step has finished on \
       all of its hosts, and a rollback waits until it can undo them all: the run exits with 75 and \
@@ -66,12 +68,17 @@ struct ResumeCommand: Command {
     if let task = decided.rerun.first(where: decided.accept.contains) {
       throw ValidationError("--rerun and --accept both name \(task): choose one")
     }
+    if edits.original, readsRunbook || hasNewValues {
+      throw ValidationError("--original can't be combined with --adopt, --rewind, --input or --inventory")
+    }
     if seen != nil, !corrects, decided.approve.count != 1, decided.rerun.isEmpty || !decided.approve.isEmpty {
       throw ValidationError("--seen needs --adopt, --rerun or a single --approve")
     }
   }
 
-  @MainActor func execute() async throws -> ExitStatus {
+  @MainActor func execute() async throws -> ExitStatus { try await resume(.typed) }
+
+  @MainActor func resume(_ stage: Stage) async throws -> ExitStatus {
     let manner = WatchedRun.Manner(
       common: common, hosts: hosts, driving: driving,
       // With `--adopt`, `--yes` accepts only the edit, not the run's later questions.
@@ -82,18 +89,10 @@ struct ResumeCommand: Command {
     if let record = summary.notStarted {
       throw CommandError.usage("run \(summary.id) never started, so there is nothing to resume", help: record.reason)
     }
-    if !readsRunbook, !given.inputs.isEmpty || given.inventory != nil {
-      let decisions = edits.rewindTo.map { ["--rewind-to", $0] } ?? decided.rerun.flatMap { ["--rerun", $0] } + decided.accept.flatMap { ["--accept", $0] }
-      let wish = (["--adopt"] + decisions).map { " " + Commands.quoted($0) }.joined() + otherOptions
-      throw CommandError.usage(
-        "a run keeps the inputs and the inventory that it started with",
-        help: "to continue with different ones and the current runbook: "
-          + "`\(manner.commands.resume(summary.id, wish))`")
-    }
     if case .ended(.succeeded) = summary.state {
-      guard !edits.rewind, edits.rewindTo == nil else {
+      guard !edits.rewind, edits.rewindTo == nil, !hasNewValues else {
         throw CommandError.usage(
-          "run \(summary.id) is done, so it can't rewind",
+          "run \(summary.id) is done, so it can't " + (hasNewValues && !edits.rewind ? "be corrected" : "rewind"),
           help: "undo it with `\(manner.commands.rollback(summary.id))`, then start a new run")
       }
       guard run != nil || (decided.rerun + decided.accept + decided.approve + decided.skipRollback + without.hosts).isEmpty else {
@@ -118,6 +117,10 @@ struct ResumeCommand: Command {
         return status
       }
     }
+    let edit = try await pendingEdit(of: summary, in: store)
+    if stage == .typed, !readsRunbook, !edits.original, hasNewValues || edit?.isPassedOver == false {
+      return try await reviewing(summary.id).resume(.undecided)
+    }
     var correction: RunCorrection?
     var options = manner.driveOptions
     if corrects {
@@ -129,34 +132,27 @@ struct ResumeCommand: Command {
         throw try await rolledBack(summary, manner, store)
       }
       let state = try await store.state(of: summary.id)
-      if case let offering = offeringEdits(of: state), offering.edits.rewind != edits.rewind { return try await offering.execute() }
-      let read = try await self.correction(of: state)
-      if let stop = try await agree(to: read, state, manner) { return stop }
-      correction = read
+      switch try await CorrectionDialogue(command: self, stage: stage, state: state, manner: manner).hold() {
+      case .agreed(let read): correction = read
+      case .stopped(let status): return status
+      case .instead(let command, let next): return try await command.resume(next)
+      }
     }
     let resumeOptions = GivenOptions(
       rerun: decided.rerun.map { TaskName($0) }, accepted: decided.accept.map { TaskName($0) }, approved: decided.approve,
       skippedRollbacks: decided.skipRollback.map { TaskName($0) },
       overrides: overrides, only: only?.sorted(), without: without.hosts,
-      seen: corrects ? nil : seen, correction: correction, mayRepeatChanges: consent.confirmsAll)
-    let resumed: Result<RunSession, ResumeProblem>
-    do {
-      resumed = try await RunSession.resume(
-        store, run: summary.id, resumeOptions.of, options: options)
-    } catch {
-      if let state = try? await store.state(of: summary.id) { mentionEdits(of: state, changedFiles: [], manner) }
-      throw error
-    }
-    if case .failure = resumed, let state = try? await store.state(of: summary.id) {
-      mentionEdits(of: state, changedFiles: [], manner)
-    }
+      seen: corrects ? nil : seen, correction: correction, mayRepeatChanges: consent.confirmsAll,
+      editPassedOver: edits.original && edit?.isPassedOver == false ? edit?.mark : nil)
+    let resumed = try await RunSession.resume(store, run: summary.id, resumeOptions.of, options: options)
     var session: RunSession
     switch resumed {
     case .success(let taken):
       session = taken
-      let files = readsRunbook ? [] : await RunCorrection.changedFiles(of: taken.opening.state)
-      mentionEdits(of: taken.before, changedFiles: files, manner)
-      session.opening.keep(files)
+      if !edits.original, edit != nil { mentionEdit(of: summary.id, manner) }
+      if !readsRunbook, isUnattended || edit?.files.isEmpty == false {
+        session.opening.keep(await RunCorrection.changedFiles(of: taken.opening.state))
+      }
     case .failure(.bypassesGuard(let place, let step)):
       throw CommandError.usage(
         "`\(place)` was skipped because of what `\(step)` had found, and has a guard that a rerun would pass by",
@@ -233,15 +229,14 @@ struct ResumeCommand: Command {
     }
     guard try await session.admit(agrees: { agrees(despite: $0, to: summary.id, manner) }) else { return .stopped }
     let earlier = await EarlierRuns.of(summary.identity, in: store, but: summary.id)
-    let before: RunState = session.before
     let status: ExitStatus = try await WatchedRun(
       session: session, expected: earlier.lengths, introduction: introduction(session.opening)
     ).drive(manner)
     // Whoever has edited the runbook to fix the failure has just seen the old code fail again.
-    if status == .failed, !json, isEdited(before), let after = try? await store.state(of: summary.id),
+    if status == .failed, !json, edit != nil, let after = try? await store.state(of: summary.id),
       after.outcome == .failed, !after.isDeadEnd
     {
-      mentionEdits(of: before, changedFiles: [], manner)
+      mentionEdit(of: summary.id, manner)
     }
     return status
   }
@@ -249,7 +244,7 @@ struct ResumeCommand: Command {
   /// The process that drives a run can be told to leave hosts behind, but takes no other option.
   private var asksNothingElse: Bool {
     [decided.rerun, decided.accept, decided.approve, decided.skipRollback, override.given].allSatisfy(\.isEmpty) && answers.presets.isEmpty
-      && !corrects && !json && driving.expectedEvents == nil
+      && !corrects && !hasNewValues && !json && driving.expectedEvents == nil
   }
 
   /// The run to resume. Without a name it is the last active run, if that is resumable and was
@@ -342,12 +337,13 @@ private struct GivenOptions: Sendable {
   var seen: String?
   var correction: RunCorrection?
   var mayRepeatChanges: Bool
+  var editPassedOver: String?
 
   func of(_ state: RunState) -> ResumeOptions {
     var resumeOptions = ResumeOptions()
     resumeOptions.correction = correction?.review(state)
     resumeOptions.without = without
-    resumeOptions.seen = seen
+    (resumeOptions.seen, resumeOptions.editPassedOver) = (seen, editPassedOver)
     resumeOptions.rerun = rerun
     resumeOptions.mayRepeatChanges = mayRepeatChanges
     resumeOptions.accepted = accepted

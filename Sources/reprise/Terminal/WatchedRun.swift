@@ -64,7 +64,7 @@ import Synchronization
       // A rewind asks its questions again.
       let state = session.opening.state
       let ahead = state.corrections.rewind == nil || manner.answers.isEmpty ? state : state.assuming([.rewindEnded]).corrected
-      for answer in manner.answers { try answer.check(against: ahead) }
+      for answer in manner.answers { try answer.check(against: ahead, manner.commands) }
     } catch {
       await session.journal.release()
       throw error
@@ -213,7 +213,16 @@ import Synchronization
     _ sender: AsyncStream<OperatorCommand>.Continuation
   ) {
     let person = Person.current.signature
-    let state = session.opening.state
+    let (state, store) = (session.opening.state, session.store)
+    // Somebody may have edited the runbook or a file while the question was waiting.
+    let approve: @Sendable (OperatorCommand) -> Void = { command in
+      Task {
+        guard let now = try? await store.state(of: state.runID), let edit = await PendingEdit(of: now, in: store), !edit.isPassedOver
+        else { return _ = sender.yield(command) }
+        for line in ["Not approved: choose a version first.", "Edited: " + edit.subject] { screen.show(.engine(.notice(line))) }
+        sender.yield(.detach)
+      }
+    }
     Terminal.discardTypeahead()
     interruptions.readLines { text in
       if let text { screen.show(.typed(text)) }
@@ -233,7 +242,7 @@ import Synchronization
       }
       if let asked {
         guard let problem = Self.problem(with: text, for: asked) else {
-          sender.yield(.confirm(question, by: person, comment: text, wording: wording))
+          approve(.confirm(question, by: person, comment: text, wording: wording))
           return
         }
         screen.show(.engine(.notice(problem)))
@@ -246,7 +255,7 @@ import Synchronization
           screen.show(.engine(.notice(notice)))
           return screen.show(.unclear)
         }
-        sender.yield(.confirm(question, by: person, wording: wording))
+        approve(.confirm(question, by: person, wording: wording))
       case "n", "no": sender.yield(.deny(question, by: person, wording: wording))
       default: screen.show(.unclear)
       }

@@ -150,12 +150,6 @@ package struct RewindTrial {
         command = try RewindCommand("resume test --adopt --yes")
       }
       futile.append(command)
-      // The other decision about a step without a rollback is printed in words.
-      if command.rewinds, !screen.hasActed, futile.count == 1, choices.chance(1, in: 3),
-        screen.says("unless you --accept it")
-      {
-        command = try command.replacing("--rerun", with: "--accept")
-      }
       screen = try await type(command)
       if screen.exit == .refused { oracle.add(.deadEnd, "`\(command)` is printed, but refused") }
     }

@@ -74,8 +74,10 @@ struct SimulatedRewinds: RewindVenue {
       guard review.isSettled, isAsSeen, review.isEmpty || command.has("--yes") else {
         let given = ["--skip-rollback", "--input", "--override", "--limit", "--without"]
           .flatMap { option in command.values(of: option).map { " \(option) \($0)" } }.joined()
+        let choices = CorrectionChoice.all(
+          of: review.offer, mark: mark, isSkipping: command.has("--skip-rollback"))
         return .init(
-          exit: .asksToChoose, lines: shown + text.choices(given: given, mark: mark).map(\.plain))
+          exit: .asksToChoose, lines: shown + text.lines(of: choices, given: given).map(\.plain))
       }
       options.correction = review
     }
@@ -91,10 +93,11 @@ struct SimulatedRewinds: RewindVenue {
   private mutating func review(_ command: RewindCommand, _ state: RunState) throws
     -> (CorrectionReview, mark: String)
   {
-    let wish = CorrectionReview.Wish(
+    var wish = CorrectionReview.Wish(
       rerun: command.tasks(of: "--rerun"), accepted: command.tasks(of: "--accept"),
       without: command.hosts(of: "--without"), rewinds: command.has("--rewind"),
       target: command.tasks(of: "--rewind-to").first)
+    wish.skipped = command.tasks(of: "--skip-rollback")
     guard command.readsRunbook else {
       return (CorrectionReview(state, adopting: nil, wish: wish, by: "test"), Mark.of([]))
     }

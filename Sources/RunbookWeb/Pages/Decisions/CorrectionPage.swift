@@ -3,24 +3,15 @@ import RunbookCore
 import RunbookEngine
 import RunbookReport
 
-/// The form for other inputs, beside what they would change of the run.
+/// The form for other inputs, beside what they and any edit would change of the run, and the ways to go on.
 struct CorrectionPage {
   let view: RunView
   let fields: InputFields
   let correction: InputCorrection?
   let refusal: String?
 
-  private static let choicePrefix: String = "step-"
-
   private var words: ReportWords { view.words }
-  var title: String { words("Correct an input", "Corriger un paramètre") }
-
-  static func choices(in form: [String: String]) -> InputCorrection.Choices {
-    Dictionary(
-      uniqueKeysWithValues: form.filter { $0.key.hasPrefix(choicePrefix) }.map {
-        (String($0.key.dropFirst(choicePrefix.count)), $0.value == "rerun")
-      })
-  }
+  var title: String { words("Correct the run", "Corriger l'exécution") }
 
   /// The changes that were shown, and the run as it was then.
   static func seen(_ mark: String, _ run: RunSummary) -> String { "\(mark)-\(run.eventCount)" }
@@ -44,52 +35,42 @@ struct CorrectionPage {
       "A question was answered with the present inputs. An approval is asked for again before the next change.",
       "Une question a reçu sa réponse avec les paramètres actuels. L'approbation sera redemandée avant la prochaine modification."
     )
-    let changes: Markup =
-      "\(correction.outdatesApproval ? "<p class=\"attention\">\(approved)</p>" : "" as Markup)\(Markup.lines(correction.lines))"
-    guard !correction.needsForce || view.reader.roles.contains(.force) else {
-      let text =
-        correction.outdatesApproval
-        ? words(
-          "Changing inputs after a question was answered needs the role force.",
-          "Changer les paramètres après la réponse à une question demande le rôle force.")
-        : words(
-          "Steps that have already run would change. Deciding about them needs the role force.",
-          "Des étapes déjà exécutées changeraient. En décider demande le rôle force.")
-      return "\(changes)<p class=\"further\">\(text)</p>"
+    let text = CorrectionText(correction.offer, commands: Commands())
+    let effects = text.sections(words).map { section -> (term: String, value: Markup) in
+      let items = section.texts.map { "<li>\($0)</li>" as Markup }
+      return (
+        section.label,
+        "<ul class=\"\(section.isWarning ? "plain attention" : "plain")\">\(items)</ul>"
+      )
     }
-    let keep: Markup? =
-      correction.canKeep
-      ? """
-      \(correction.changedSteps.map(choice))<div class="buttons further">\
-      <button name="do" value="resume"\(correction.canRewind ? "" : " class=\"primary\"" as Markup)>\
-      \(words("Resume with these changes", "Reprendre avec ces changements"))</button></div>
-      """ : nil
-    // The choices are for a run that keeps what is finished, so a rewind needs none of them.
-    let rewind: Markup? =
-      correction.canRewind && view.reader.roles.contains(.force)
-      ? """
-      <div class="buttons further"><button name="do" value="rewind" class="primary" formnovalidate>\
-      \(words("Rewind and resume", "Revenir en arrière et reprendre"))</button></div>
-      """ : nil
-    let otherwise: Markup? =
-      rewind == nil || keep == nil
-      ? nil : "<h3>\(words("Or keep what is finished", "Ou garder ce qui est terminé"))</h3>"
+    let notes =
+      (correction.outdatesApproval ? [approved] : [])
+      + correction.warnings.map { $0.rendered(.plain) }
     return """
-      \(changes)\(Markup.hidden("seen", Self.seen(mark, correction.run)))
+      \(DifferenceTable(difference: correction.difference, files: correction.offer.changedFiles, words: words).markup)
+      \(text.headline(words).map { "<h3>\($0)</h3>" as Markup })\(Markup.definitions(effects))
+      \(notes.map { "<p class=\"attention\">\($0)</p>" as Markup })
+      \(Markup.hidden("seen", Self.seen(mark, correction.run)))
+      <fieldset class="ways further"><legend><b>\(words("How should the run go on?", "Comment continuer ?"))</b></legend>\
+      \(correction.ways.enumerated().map { option($1, number: $0, isFirst: $0 == 0) })</fieldset>
       \(SecretFields(ids: view.state.plan.promptedSecrets, isRequired: true, words: words).markup)
-      \(rewind)\(otherwise)\(keep)
+      <div class="buttons further"><button name="do" value="resume" class="primary">\(words("Resume", "Reprendre"))</button></div>
       """
   }
 
-  private func choice(_ changed: AdoptionReview.Undecided) -> Markup {
-    func option(_ value: String, _ text: String) -> Markup {
-      "<label><input type=\"radio\" name=\"\(Self.choicePrefix + changed.step)\" value=\"\(value)\" required> \(text)</label>"
-    }
-    let rerun: Markup? =
-      changed.isGone ? nil : option("rerun", words("Run it again", "L'exécuter de nouveau"))
+  private func isAllowed(_ way: InputCorrection.Way) -> Bool {
+    !way.needsForce || view.reader.roles.contains(.force)
+  }
+
+  private func option(_ way: InputCorrection.Way, number: Int, isFirst: Bool) -> Markup {
+    let lack: Markup? =
+      isAllowed(way)
+      ? nil
+      : " <span class=\"quiet\">\(words("This needs the role force.", "Il faut le rôle force."))</span>"
+    let state: Markup = lack != nil ? " disabled" : isFirst ? " checked" : ""
     return """
-      <fieldset class="buttons further"><legend><b>\(view.name(of: changed.step))</b>\(view.place(of: changed.tasks)) \
-      \(words("has already run", "a déjà été exécutée"))</legend>\(rerun)\(option("accept", words("Keep its result", "Garder son résultat")))</fieldset>
+      <label><input type="radio" name="way" value="\(number)" required\(state)> \
+      <span>\(way.text.prefix(1).uppercased() + way.text.dropFirst()).\(lack)</span></label>
       """
   }
 }
