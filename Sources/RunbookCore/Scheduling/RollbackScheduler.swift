@@ -205,8 +205,15 @@ enum RollbackScheduler {
         if task.undo != .none { progress = .active }
         continue
       }
-      // Nothing can be undone on this host now, but the rollback proceeds on the others.
-      if Participation(of: id.target, in: pass.state).isGivenUp { continue }
+      // Nothing can be undone on this host now. The rollback proceeds on the others, unless it knows of a lost backup.
+      if Participation(of: id.target, in: pass.state).isGivenUp {
+        guard task.isBackupGone, !pass.state.isLeftBehind(id), pass.state.cancelledBy == nil else {
+          continue
+        }
+        if task.undo == .none { pass.record(.doubtRaised(id, .backupLost)) }
+        progress = .active
+        continue
+      }
       // No new rollback starts in this state, so skip the comparison and let running rollbacks finish.
       guard pass.state.cancelledBy == nil, pass.state.owner.refusedLocks.isEmpty else {
         return .ended

@@ -20,6 +20,9 @@ package struct DoubtText {
     var lines: [Line] = []
     for id in ids {
       let found = state.tasks[id].map(state.changedFiles) ?? []
+      if found.isEmpty, state.tasks[id]?.doubt == .backupLost {
+        lines.append(Line("! \(id.step)\(Words.place([id.host])): its backup is gone", .attention))
+      }
       for text in found.prefix(Self.mostFiles) {
         var line = Line()
         line.append(ShownState.inDoubt.glyph)
