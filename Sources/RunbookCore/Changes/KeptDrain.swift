@@ -6,7 +6,8 @@
 ///       step upgrade on web { … }
 ///     }
 ///
-/// Without web-2, `enable` gets only web-1. Without both, it does not run.
+/// Without web-2, `enable` gets only web-1. Without both, it does not run. Nor does a rollback that can't be told which
+/// hosts to leave out, such as that of a `write` which lists the batch.
 extension RunState {
   /// The hosts for which a temporary change was made elsewhere: its batch or, outside a `rolling`, each group that its
   /// rollback names. Empty for any other task.
@@ -29,12 +30,27 @@ extension RunState {
     return groups.filter { id.host.map($0.contains) != true }
   }
 
-  /// Who has left behind the hosts of a temporary change that is in place; nil while one of them takes part.
+  /// Whether the action or the rollback code of the task's step names a group.
+  private func namesGroup(_ id: TaskID, inRollback: Bool) -> Bool {
+    guard let step = index.step(id.step), !inRollback || step.rollbackText != nil else {
+      return false
+    }
+    let table: NameTable = plan.environments[step.environment]
+    let reads: StepReads = StepReads(step, table, isRollback: inRollback)
+    return table.meanings.contains { name, meaning in
+      guard case .group = meaning else { return false }
+      return reads.mentions(name) || reads.mentions(name + "_addresses")
+    }
+  }
+
+  /// Who has left behind the hosts of a temporary change that is in place; nil if it can be undone for the others.
   func keeper(ofDrain id: TaskID) -> String? {
     guard !abandonedHosts.isEmpty, tasks[id].map({ $0.outcome != nil && $0.undo == .none }) == true
     else { return nil }
     let keepers: [String?] = groupsDrained(by: id).joined().map { abandonedHosts[$0] }
-    return keepers.contains(nil) ? nil : keepers.compactMap(\.self).min()
+    guard let keeper = keepers.compactMap(\.self).min() else { return nil }
+    let mustBeWhole: Bool = namesGroup(id, inRollback: false) && !namesGroup(id, inRollback: true)
+    return keepers.contains(nil) && !mustBeWhole ? nil : keeper
   }
 
   /// Whether the task is a temporary change that was made for this host, and has not been undone for it.
@@ -45,7 +61,7 @@ extension RunState {
     else { return true }
     // The rollback has run for the other hosts. If there were none, it has run for this one, as it did before 2.0.
     let gone: [String] = hosts.filter { wasLeftBehind($0, beforeAttempt: undo) }
-    return gone.contains(host) && gone.count < hosts.count
+    return gone.contains(host) && gone.count < hosts.count && namesGroup(task.id, inRollback: true)
   }
 
   /// The variables for a task's rollback, with the hosts that stay drained taken out of its groups.
