@@ -14,6 +14,7 @@ package struct HostInquiry: Sendable {
   let wake: @Sendable () -> Void
   /// What the host reported when `open` connected to it.
   var facts: HostFacts?
+  package var bootID: String? { facts?.bootID }
   var isContainer: Bool = false
   /// Milliseconds that the host may take beyond the probes' time limits.
   private static let grace = 30_000

@@ -27,15 +27,10 @@ import RunbookSystem
     }
   }
 
-  /// The reason for which a run stops after an answer. It names no run, since a reader may not be allowed to see it.
+  /// The reason for which a run stops after an answer.
   func blackout(of state: RunState) async -> Blackout? {
     do throws(JournalError) {
-      guard let found = try await collision(of: state) else { return nil }
-      return Blackout(
-        safeguards: [found.safeguard],
-        reason: found.cause == .temporaryChange
-          ? "another run has left a temporary change in place"
-          : "another run of this runbook may be at work on its hosts")
+      return try await collision(of: state).map { Blackout(collision: $0.safeguard) }
     } catch {
       return Blackout(safeguards: Safeguard.collisions, reason: "other runs can't be read")
     }
@@ -58,7 +53,8 @@ import RunbookSystem
     let answers: [Target: Bool] = await withTaskGroup(of: (Target, Bool?).self) { group in
       for site in sites where site != .local || isHere {
         guard let place = try? run.destination(of: site) else { continue }
-        group.addTask { (site, await Self.isRunning(directory, on: place, transport)) }
+        let boot: String? = run.hosts[site]?.bootID
+        group.addTask { (site, await Self.isRunning(directory, since: boot, on: place, transport)) }
       }
       var answers: [Target: Bool] = [:]
       for await (site, answer) in group { answers[site] = answer }
@@ -69,15 +65,21 @@ import RunbookSystem
   }
 
   private nonisolated static func isRunning(
-    _ directory: String, on place: Destination, _ transport: SessionTransport
+    _ directory: String, since boot: String?, on place: Destination, _ transport: SessionTransport
   ) async -> Bool? {
     guard
       let host = try? await HostInquiry.open(
         transport, to: place, name: "look-" + RunID.newTag(), clock: SystemClock())
     else { return nil }
-    let running: Set<String>? = try? await RemoteState.running(among: [directory], host)
+    var answer: Bool? = try? await RemoteState.running(among: [directory], host).contains(directory)
+    // A run of another account keeps its claims in that account's home, where this one sees nothing.
+    if answer == false, host.bootID == boot,
+      (try? await RemoteState.hasDirectory(of: directory, host)) != true
+    {
+      answer = nil
+    }
     await host.close()
-    return running?.contains(directory)
+    return answer
   }
 }
 

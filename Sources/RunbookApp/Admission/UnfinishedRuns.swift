@@ -17,6 +17,8 @@ import RunbookSystem
   private static let margin: Int = 60_000
   /// How many of the newest successes may show that a leftover is gone.
   private static let mostSuccesses: Int = 20
+  /// How many of the newest finished runs are looked at if there is no note yet.
+  private static let mostFinished: Int = 200
 
   /// - Parameter own: the id of the run that asks, which is left out.
   func leftovers(besides own: String) async throws(JournalError) -> [Leftovers] {
@@ -25,6 +27,11 @@ import RunbookSystem
     let horizon: Timestamp = SystemClock.wall + -Self.margin
     var (found, kept, harmless): ([Leftovers], [String], Int) = ([], [], 0)
     for run in try await candidates(after: note) {
+      // A finished run can only have an action running on a host that it has left behind.
+      if run.isOver, run.state != .ended(.closed), run.without.isEmpty {
+        if run.lastEvent < horizon { harmless += 1 }
+        continue
+      }
       let left: Leftovers? = run.id == own ? nil : try await leftovers(of: run)
       if let left, !left.isEmpty { found.append(left) }
       // A run whose events can't be read now, or that has an owner, may yet turn out to have leftovers.
@@ -53,10 +60,10 @@ import RunbookSystem
     for id in words.dropFirst() {
       if let run = try await store.summary(ifAny: id) { runs.append(run) }
     }
-    // A finished run can only have an action running on a host that it has left behind.
     runs += try await store.runs(
-      RunQuery(limit: 1) { [runbook] in $0.identity.name == runbook && $0.hasStarted && $0.isOver }
-    ).filter { !$0.without.isEmpty }
+      RunQuery(limit: Self.mostFinished, activeSince: since) { [runbook] in
+        $0.identity.name == runbook && $0.hasStarted && $0.isOver
+      })
     var seen: Set<String> = []
     // A queue may be long, and a run that has never left it has done nothing.
     return runs.filter {

@@ -38,12 +38,29 @@ extension Collision {
 
 extension Blackout {
   /// The refusal of a command that the server has started, if it was for a collision. Only that command asks the hosts.
-  init?(collisionIn complaint: String) {
+  ///
+  /// - Parameter maySee: whether the person may know of the run with this id.
+  @MainActor init?(collisionIn complaint: String, maySee: (String) async -> Bool) async {
     let lines: [Substring] = complaint.split(separator: "\n").suffix(2)
     guard lines.count == 2, lines[0].hasPrefix("error: "),
       let safeguard = Safeguard.collisions.first(where: { lines[1].hasSuffix(Safeguard.flag([$0])) }
       )
     else { return nil }
-    self.init(safeguards: [safeguard], reason: String(lines[0].trimmingPrefix("error: ")))
+    let problem: Substring = lines[0].trimmingPrefix("error: ")
+    guard let run = problem.split(separator: " ").dropFirst().first, await maySee(String(run))
+    else {
+      self.init(collision: safeguard)
+      return
+    }
+    self.init(safeguards: [safeguard], reason: String(problem))
+  }
+
+  /// It names no run and no host, since a reader may not be allowed to see them.
+  init(collision safeguard: Safeguard) {
+    self.init(
+      safeguards: [safeguard],
+      reason: safeguard == .temporaryChange
+        ? "another run has left a temporary change in place"
+        : "another run of this runbook may be at work on its hosts")
   }
 }

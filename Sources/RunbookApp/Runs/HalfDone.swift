@@ -7,6 +7,7 @@ import RunbookReport
 package struct HalfDone: Sendable {
   /// `has left drain on db-1 in place`
   package let text: String
+  private(set) var isTemporaryChange: Bool = false
   private let tasks: [TaskID]
   /// Nil if the run is over, so that only another run can mend it.
   private let inputs: [String: Value]?
@@ -19,6 +20,7 @@ package struct HalfDone: Sendable {
     inputs = isOver ? nil : state.binding.inputs
     if !isOver, let temporary = state.temporaryChanges.unlessEmpty {
       (text, tasks) = ("has left \(names(temporary)) in place", temporary)
+      isTemporaryChange = true
     } else if !isOver, !stuck.isEmpty {
       (text, tasks) = ("has failed to undo \(names(stuck))", stuck)
     } else {

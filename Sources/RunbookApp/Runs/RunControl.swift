@@ -102,7 +102,7 @@ import RunbookSystem
           state, with: decision.name == "rewind" ? .rewind : nil, overriding: overrides, for: guest)
       }
       try await launcher.takeOver(
-        run, arguments + overrides.map(\.argument), as: person,
+        run, arguments + overrides.map(\.argument), as: person, for: guest,
         secrets: HandedSecrets(secrets, for: state.plan))
       return .recorded
     }
@@ -174,7 +174,7 @@ import RunbookSystem
     case .changed: throw Refusal.changed
     case .recorded:
       if answer.isYes, answer.resumes == true {
-        try await resume(id, after: state, original: original, by: person)
+        try await resume(id, after: state, original: original, by: guest)
       }
       return .recorded
     }
@@ -221,7 +221,7 @@ import RunbookSystem
     let state = try await store.state(of: run.id)
     try await admit(state, with: way.correction, overriding: overrides, for: guest)
     try await launcher.takeOver(
-      run, way.arguments + overrides.map(\.argument), as: guest.name,
+      run, way.arguments + overrides.map(\.argument), as: guest.name, for: guest,
       secrets: HandedSecrets(secrets, for: state.plan))
   }
 
@@ -247,7 +247,9 @@ import RunbookSystem
   }
 
   /// Resumes a run after an answer, unless a standby will or somebody else already has.
-  private func resume(_ id: String, after asking: RunState, original: Bool, by person: String)
+  private func resume(
+    _ id: String, after asking: RunState, original: Bool, by guest: Invitations.Guest
+  )
     async throws
   {
     let (run, state) = try await (store.summary(of: id), store.state(of: id))
@@ -257,7 +259,7 @@ import RunbookSystem
       try await Obstacle.toContinue(state, in: store) == nil
     else { return }
     let arguments = RunDecision.resume.arguments(for: state) + (original ? ["--original"] : [])
-    try await launcher.takeOver(run, arguments, as: person)
+    try await launcher.takeOver(run, arguments, as: guest.name, for: guest)
   }
 
   private func revision(_ text: String) throws(Refusal) -> Revision {

@@ -18,7 +18,8 @@ import RunbookSystem
     package let misuse: Refusal.Kind
     /// Whether the limit may leave out a question with named approvers.
     let maySkipApprovals: Bool
-    let person: String
+    let guest: Invitations.Guest
+    var person: String { guest.name }
     let environment: Environment?
     let start: RequestedStart
     let overrides: Set<Safeguard>
@@ -153,7 +154,7 @@ import RunbookSystem
     let isLimitToBlame = (limit?.isEmpty == false || !steps.isEmpty) && inputs.areValid(passed)
     return Request(
       words: words { $0 }, record: record, misuse: isLimitToBlame ? .failed : .invalid,
-      maySkipApprovals: guest.rights.has(.force, for: identity), person: guest.name,
+      maySkipApprovals: guest.rights.has(.force, for: identity), guest: guest,
       environment: try identity.environment.map(Environment.named),
       start: RequestedStart(identity: identity, inputs: passed, limit: limit, steps: steps),
       overrides: Set(overrides),
@@ -228,7 +229,9 @@ import RunbookSystem
     let command =
       ["run", mode, "--start-key", key.description] + arguments(request)
       + (previewed.map { ["--previewed=\($0)"] } ?? [])
-    return try await launch(command, as: person, secrets: request.secrets, misuse: request.misuse) {
+    return try await launch(
+      command, as: person, for: request.guest, secrets: request.secrets, misuse: request.misuse
+    ) {
       program in
       let hasStopped = program.exitStatus == ExitStatus.stopped.rawValue
       if let run = try await started() { return run }
@@ -252,11 +255,13 @@ import RunbookSystem
   /// Starts a command such as `resume` on a run without an owner. It fails if the run has changed since
   /// `run` was read.
   func takeOver(
-    _ run: RunSummary, _ arguments: [String], as person: String, secrets: HandedSecrets = .none
+    _ run: RunSummary, _ arguments: [String], as person: String,
+    for guest: Invitations.Guest? = nil, secrets: HandedSecrets = .none
   ) async throws {
     let command =
       arguments + [run.id, "--wait-for-answers", "--expected-events=\(run.eventCount)"] + hostFlags
-    _ = try await launch(command, as: person, secrets: secrets, misuse: .failed) { program in
+    _ = try await launch(command, as: person, for: guest, secrets: secrets, misuse: .failed) {
+      program in
       let next = try await store.facts(of: run.id, after: run.eventCount, limit: 1).first
       guard case .ownerTook(_, let process, _, _, _)? = next?.fact.event else { return nil }
       guard process == program.process else { throw RunControl.Refusal.stale }
@@ -290,8 +295,11 @@ import RunbookSystem
   }
 
   /// Starts a process, or joins the same one of this person, and waits until it has taken up its run.
+  ///
+  /// - Parameter guest: nil if the service acts for itself, and so may hear of any run.
   private func launch(
-    _ arguments: [String], as person: String, secrets: HandedSecrets, misuse: Refusal.Kind,
+    _ arguments: [String], as person: String, for guest: Invitations.Guest? = nil,
+    secrets: HandedSecrets, misuse: Refusal.Kind,
     run: (DetachedProgram) async throws -> String?
   ) async throws -> (run: String, isNew: Bool) {
     let name = [person] + arguments
@@ -307,9 +315,11 @@ import RunbookSystem
       let hasExited = program.hasEnded
       if let id = try await run(program) { return (id, isNew) }
       if hasExited {
-        if let collision = Blackout(collisionIn: program.complaint) {
-          throw RunControl.Refusal.blackout(collision)
+        let collision = await Blackout(collisionIn: program.complaint) { id in
+          guard let guest else { return true }
+          return (try? await store.summary(of: id)).map(guest.sees) == true
         }
+        if let collision { throw RunControl.Refusal.blackout(collision) }
         throw Refusal(
           status: program.exitStatus,
           reason: program.complaint.isEmpty ? "Nothing was started." : program.complaint,

@@ -30,6 +30,7 @@ struct HalfDoneRun {
       guard try await !store.detailed(run).needsNewerVersion,
         case let state = try await store.state(of: run.id), let left = HalfDone(state)
       else { continue }
+      if schedule.overrides.contains(.temporaryChange), left.isTemporaryChange { continue }
       if schedule.limit != nil,
         let own = try await newest(1, where: { schedule.includes($0.example) }).first
       {

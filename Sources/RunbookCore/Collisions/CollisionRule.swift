@@ -98,10 +98,11 @@ package struct CollisionRule: Sendable {
   /// An override holds for the command that has it. For later commands, it covers the runs that have not moved since.
   private func hasDecided(about other: RunState) -> Bool {
     if run.owner.overrides.contains(.temporaryChange) { return true }
-    guard let decided = run.laterRunsConsent.toPass, let last = other.lastEventAt else {
-      return false
-    }
-    return last < decided
+    guard let last = other.lastEventAt else { return false }
+    if let decided = run.laterRunsConsent.toPass, last < decided { return true }
+    // Earlier releases let a run pass without a decision. Two such runs must not refuse each other.
+    return !run.laterRunsConsent.mayOverlap && !other.laterRunsConsent.mayOverlap
+      && run.temporaryChanges.contains { run.tasks[$0]?.startedAt.map { $0 > last } == true }
   }
 }
 
