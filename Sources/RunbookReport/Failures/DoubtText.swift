@@ -82,51 +82,7 @@ package struct DoubtText {
   }
 
   private func decisions(_ open: OpenDoubt) -> [Line] {
-    Detail.decide.lines(open.choices.map { (commands.text(of: $0, state), meaning(of: $0, open)) })
-  }
-
-  /// The effect of a choice on the tasks in doubt.
-  private func meaning(of choice: NextCommand, _ open: OpenDoubt) -> String {
-    let id = open.tasks[0]
-    var (rerun, accept) = ("start it again", "accept it as done")
-    if open.doubt == .changed {
-      rerun = "restore the original and keep a copy of the current version"
-      accept = "leave it as it is now, and undo the rest"
-    } else if open.doubt == .backupLost {
-      rerun = "put back what is left of the backup, and undo the rest"
-      accept = "leave these files as they are, and undo the rest"
-    } else if open.doubt == .edited {
-      rerun = "replace it, and keep a copy of the current version"
-      accept = "leave it as it is now, and continue"
-    } else if open.doubt == .valueLost {
-      let absent = TaskValues(of: id, in: state).lostOutputs.filter { $0.cause != .changed }
-      let own = state.index.step(id.step)?.outputsInRollback ?? []
-      rerun =
-        absent.contains { own.contains($0.name) }
-        ? "run it without that value" : "run it with the \(absent.isEmpty ? "current" : "default") value"
-      if MixedRollback(of: id, in: state) != nil { rerun = "run it anyway" }
-      accept = "you have undone it yourself"
-    } else if open.doubt == .actionUnfinished {
-      (rerun, accept) = ("run that code", "there is nothing to undo, or you have undone it yourself")
-    } else if open.doubt == .unlessHolds {
-      rerun = "start it again, although `unless` holds"
-    } else if case .inDoubt? = state.tasks[id]?.undo {
-      (rerun, accept) = ("undo it again", "accept it as undone")
-    } else if state.isRollingBack(id) {
-      // During a rollback the action is not restarted: either choice undoes it.
-      (rerun, accept) = ("undo it, whether or not it completed", "accept it as done, and undo it")
-    }
-    return switch choice {
-    case .rerun: rerun
-    case .accept: accept
-    case .close: "undo nothing more, and end the run"
-    case .resume where open.doubt == .backupLost:
-      "look again, after you have put the files or their backups back"
-    case .skipRollback where open.doubt == .actionUnfinished:
-      "leave this step as it is, and undo the rest"
-    case .skipRollback: "leave its change in place"
-    default: "check again once it is reachable (recommended)"
-    }
+    Detail.decide.lines(open.choices.map { (commands.text(of: $0, state), open.meaning(of: $0, in: state, ReportWords(.en))) })
   }
 
   private func known(_ task: TaskState, _ doubt: Doubt) -> [Line] {

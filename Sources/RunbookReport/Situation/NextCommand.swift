@@ -84,7 +84,12 @@ extension Commands {
 extension ReportWords {
   /// Describes the effect of a suggested command.
   package func meaning(of command: NextCommand, in state: RunState) -> String {
-    switch command {
+    if command != .resume,
+      let open = state.openDoubts.first(where: { $0.choices.contains(command) })
+    {
+      return open.meaning(of: command, in: state, self)
+    }
+    return switch command {
     case .resume, .resumeOnAllHosts, .resumeCopy:
       self("resume where it stopped", "reprendre là où il s'est arrêté")
     case .resumeOverriding: self("continue anyway", "continuer malgré tout")

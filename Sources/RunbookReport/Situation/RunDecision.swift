@@ -130,6 +130,7 @@ package enum RunDecision: Hashable, Sendable {
         decisions.append(.resumeAnyway)
       }
       decisions += state.leftOutByResume.map { .rerun(TaskName($0.description)) }
+      decisions += state.haltedByUnless.map { .accept(TaskName($0.description)) }
       decisions += state.skippableRollbacks.map { .skipRollback(TaskName($0.description)) }
     }
     if state.outcome != .rolledBack {
@@ -158,6 +159,12 @@ package enum RunDecision: Hashable, Sendable {
 }
 
 extension RunState {
+  /// The tasks whose failed action may have made `unless` true. A plain resume fails on them again.
+  package var haltedByUnless: [TaskID] {
+    let ids = leftOutByResume.filter { tasks[$0]?.outcome == .failed(.unfinished) }
+    return ids.isEmpty ? [] : ByHand.tasks(in: self).filter(ids.contains)
+  }
+
   /// What "Resume anyway" overrides. A rollback gets as far as it can without a lock, even if it needs that host later.
   package var offeredOverrides: [Safeguard] {
     let needed = neededOverrides

@@ -11,9 +11,12 @@ struct ActionList {
     let reruns: [RunDecision] = view.state.leftOutByResume.prefix(10).map {
       .rerun(TaskName($0.description))
     }
+    let accepts: [RunDecision] = view.state.haltedByUnless.prefix(10).map {
+      .accept(TaskName($0.description))
+    }
     let options =
       DecisionOption.list(
-        [.resume, .resumeOnAllHosts, .resumeAnyway] + reruns + [
+        [.resume, .resumeOnAllHosts, .resumeAnyway] + reruns + accepts + [
           .stop, .cancel,
           .rollback(pastPointOfNoReturn: false), .rollback(pastPointOfNoReturn: true), .close,
         ], view) + links

@@ -157,8 +157,8 @@ struct DecisionText {
       return (
         words("Retry and resume", "Réessayer et reprendre"),
         words(
-          "Runs the failed tasks again, their actions too, then continues. Nothing that succeeded is repeated.",
-          "Relance les tâches en échec, actions comprises, puis continue. Rien de ce qui a réussi n'est refait."
+          "Tries again what has failed, then continues. An action that has succeeded is not repeated, only its checks.",
+          "Réessaie ce qui a échoué, puis continue. Une action réussie n'est pas refaite, seulement ses vérifications."
         )
       )
     }

@@ -23,6 +23,15 @@ struct DoubtCards {
   func evidence(_ id: TaskID) -> Markup {
     let state = view.state
     guard let task = state.tasks[id] else { return "" }
+    if task.openDoubt == nil, task.isAtRest || task.isUndoneBadly {
+      let hasSucceeded = task.isUndoneBadly || ActionStanding(of: id, in: state) == .done
+      let text =
+        hasSucceeded
+        ? words("This code has already succeeded once.", "Ce code a déjà réussi une fois.")
+        : words(
+          "The action has failed, and `unless` holds.", "L'action a échoué, et `unless` est vrai.")
+      return "<p class=\"attention\">\(text)</p>"
+    }
     let doubt = task.openDoubt ?? .overdue
     let mixed = doubt == .valueLost ? MixedRollback(of: id, in: state) : nil
     var items: [(term: String, value: Markup)] = [
