@@ -60,7 +60,9 @@ struct ActionWitness: Sendable {
     _ object: ModelledHosts.Object?, as user: String?, of step: EffectRunbook.Step, at site: Site
   ) {
     func isUndone(_ execution: Execution) -> Bool {
-      object.map { $0 == execution.object } ?? (execution.object.user == user)
+      // A block undoes its steps as a whole.
+      step.has(.undoneByBlock)
+        || object.map { $0 == execution.object } ?? (execution.object.user == user)
     }
     let undone = standing[site]?.filter(isUndone) ?? []
     standing[site]?.removeAll(where: isUndone)
