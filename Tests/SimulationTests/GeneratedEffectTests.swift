@@ -14,6 +14,12 @@ struct GeneratedEffectTests {
     }
   }
 
+  /// A change that has outlasted a halted rollback is undone with the value that it had read.
+  @Test func aRetriedBatchKeepsItsOldValues() async throws {
+    let report = try await EffectTrial.run(seed: 13788)
+    #expect(report.findings.isEmpty && report.outcomes.last == .rolledBack, "\(report)")
+  }
+
   @Test func aRollbackBlockUndoesOrNamesEachChange() async throws {
     let seeds = (UInt64(0)...).lazy.filter {
       EffectRunbook.draft(seed: $0).steps.contains { $0.has(.undoneByBlock) }

@@ -346,6 +346,9 @@ package struct RunState: Sendable {
   }
 
   private mutating func reopen(_ reopening: ScopeReopening) {
+    // A rollback that has stopped at a point of no return has left changes, which keep what they had read.
+    let readers = reopening.tasks.filter { index.step($0.step)?.outputs.isEmpty == false }
+    for place in Set(readers.map(\.instance)).intersection(reopening.decisions) { pinChanges(after: place) }
     parts.scopeLedger.reopen(reopening)
     for id in reopening.tasks { parts.taskLedger.reopen(id, in: index) }
     let reset = reopening.tasks.filter { reopening.decisions.contains($0.instance) }

@@ -168,6 +168,8 @@ package struct EffectTrial {
     guard let step = runbook.steps.first(where: { task.id.step.hasSuffix("/" + $0.name) }) else {
       return false
     }
+    // A temporary change that a rollback makes again may be halted by its `unless`.
+    if state.reinstated.contains(task.id), task.outcome == .failed(.unfinished) { return true }
     switch task.undo {
     // A secret output that can't be read again keeps its rollback from starting.
     case .ended(.failed(.notStarted)): return step.has(.secretOutput)
