@@ -65,3 +65,20 @@ def test_a_file_that_someone_changed_stops_the_rollback(desk, host):
     (host.home / "conf").write_text("theirs")
     desk.reprise("rollback", "work", "--yes", status=75)
     assert (host.home / "conf").read_text() == "theirs"
+
+
+def test_a_known_lost_backup_holds_the_rollback_while_its_host_is_away(desk):
+    (host,) = desk.add_hosts("a")
+    (host.home / "conf").write_text("old")
+    desk.write_steps("""
+step conf on db { write "~/conf" { content "new" } }
+step program { run `echo new > live` rollback `echo old > live` }
+""")
+    desk.run()
+    desk.reprise("gc", "--older-than=0")
+    host.disconnect()
+    desk.reprise("rollback", "work", "--yes", "--reconnect-for=1s", status=None)
+    assert (desk.runbooks / "live").read_text() == "new\n"
+    host.start()
+    desk.reprise("resume", "work", "--accept=conf")
+    assert (desk.runbooks / "live").read_text() == "old\n"

@@ -3,6 +3,7 @@
 import re
 import shlex
 import signal
+from unittest import mock
 
 from peers import Host
 from served import REPRISE, ServedTest, eventually
@@ -185,6 +186,36 @@ class Collisions(ServedTest):
         # Closing could not end the action, and now the host says so.
         self.assertIn("is still running", self.place.reprise("run", "work", *login, status=76))
         self.assertEqual(self.log(), ["start"])
+
+    def test_an_action_on_a_host_that_was_left_behind_outlasts_later_runs(self):
+        host = Host(self.place, "a")
+        (self.place.runbooks / "hosts.csv").write_text(
+            f"name,address,port,reprise_connection\na,127.0.0.1,{host.port},ssh\nb,127.0.0.1,1,local\n"
+        )
+        login = ("--identity=key", "--known-hosts=known", "--reconnect-for=1s")
+        action = f"test $host = a || exit 0; echo start >> $dir/log; {WAIT}"
+        self.write("work", f'step migrate on web {{ run `{action}` no rollback "a test" }}')
+        first = self.interrupt("run", "work", *login)
+        host.signal(signal.SIGKILL)
+        self.place.reprise("resume", first, "--without=a")
+        self.place.reprise("run", "work", "--limit=b", *login)
+        host.start()
+        self.assertIn(first, self.place.reprise("run", "work", "--limit=a", *login, status=76))
+
+    def test_another_account_does_not_take_an_unseen_action_for_ended(self):
+        self.write_migration()
+        first = self.interrupt()
+        home = str(self.directory / "bob")
+        with mock.patch.dict(self.place.environment, XDG_STATE_HOME=home):
+            self.assertIn(first, self.place.reprise("run", "work", status=76))
+
+    def test_a_refusal_names_no_run_that_the_guest_may_not_see(self):
+        failed = self.fail_drained()
+        self.place.serve()
+        for options, is_named in ((["--own-runs"], False), ([], True)):
+            guest = self.place.invite(f"guest{len(options)}", "--role=start", *options)
+            refusal = guest.api("/runs", {"runbook": "work"}, 409)
+            self.assertEqual((refusal["error"], failed in refusal["message"]), ("collision", is_named))
 
     def test_a_drain_holds_the_runbook_on_all_its_hosts(self):
         self.fail_drained()

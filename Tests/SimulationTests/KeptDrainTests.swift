@@ -50,6 +50,17 @@ struct KeptDrainTests {
         && world.log.last?.contains("db2") == false)
   }
 
+  @Test func aDrainThatCannotBeUndoneForOneHostStaysForItsBatch() async throws {
+    let (world, run) = try await ChangingWorld.losingAHost(
+      "rolling db by 2 { \(Self.steps.replacing("enable $db", with: "enable-all")) }")
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.succeeded))
+    #expect(
+      world.log.filter { $0.hasSuffix("@local") } == [
+        "drain db1 db2@local", "drain db3@local", "enable-all@local",
+      ])
+    #expect(await run.state.hostsLeftBehind.first?.changed.map(\.step) == ["drain"])
+  }
+
   @Test func aTemporaryChangeThatNamesNoHostEndsWithItsPhase() async throws {
     let (world, run) = try await ChangingWorld.losingAHost(
       Self.steps.replacing(" $db", with: ""))
