@@ -33,10 +33,9 @@ step migrate on db { run `cp "HOME/staged" ~/executed` no rollback "there is a b
 
 
 def printed(screen, word):
-    """The arguments of the one printed command that has this word."""
+    """The arguments of the first printed command that has this word."""
     commands = [shlex.split(text) for text in re.findall(r"reprise (resume .*)", screen)]
-    (command,) = [words for words in commands if word in words]
-    return command
+    return next(words for words in commands if word in words)
 
 
 def report_of(desk):
@@ -94,8 +93,8 @@ def test_a_corrected_upload_is_used_or_named(desk, rewinds):
     (desk.runbooks / "change.sql").write_text("new")
     if rewinds:
         screen = desk.reprise("resume", "--adopt", "--yes", status=75)
-        desk.reprise(*printed(screen, "--rewind"), status=75)
-    desk.reprise("resume", "--approve=go")
+        desk.reprise(*printed(screen, "--rerun"), status=75)
+    desk.reprise("resume", "--approve=go", "--original")
     assert (host.home / "executed").read_text() == ("new" if rewinds else "old")
     assert report_of(desk).get("fromBeforeCorrection") == (None if rewinds else ["copy@a", "tell"])
 
@@ -129,7 +128,7 @@ def test_a_retried_local_action_does_not_hide_a_corrected_upload(desk):
     (desk.runbooks / "payload").write_text("old")
     desk.run(status=1)
     (desk.runbooks / "payload").write_text("new")
-    desk.reprise("resume", status=1, warnings=True)
+    desk.reprise("resume", "--original", status=1)
     desk.reprise("resume", "--rewind", "--yes")
     assert (host.home / "copy").read_text() == "new"
 

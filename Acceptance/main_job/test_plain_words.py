@@ -96,7 +96,7 @@ def test_help_begins_with_the_common_options(desk, command, first):
 def test_a_resume_that_fails_with_the_old_code_ends_with_the_edit(desk):
     step = "step s { run `%s` rollback `true` }"
     screen(desk, step % "false", status=1)
-    assert screen(desk, step % "true", "resume", status=1).count(" --adopt") == 2
+    assert screen(desk, step % "true", "resume", "--original", status=1).count(" --adopt") == 1
     text = desk.reprise("resume", "--adopt", "--yes")
     assert "Ran again after the correction" in text and "From before" not in text
 
@@ -119,4 +119,4 @@ def test_a_resume_that_has_rolled_back_offers_no_edit_at_its_end(desk):
         'on failure rollback step a { confirm "Go?" } step s { run `%s` rollback anytime `true` }'
     )
     screen(desk, steps % "false", status=75)
-    assert screen(desk, steps % "true", "resume", "--yes", status=1).count(" --adopt") == 1
+    assert screen(desk, steps % "true", "resume", "--original", "--yes", status=1).count(" --adopt") == 0

@@ -22,9 +22,9 @@ def test_only_the_failed_task_is_retried_and_history_has_each_attempt(desk):
     assert desk.state() == "failed"
 
     (bad.home / "broken").unlink()
-    # A run keeps the runbook that it started with.
+    # A run stores the runbook that it started with.
     desk.write_steps("step edited on db { run `note edited` rollback `true` }")
-    events += desk.json("resume")
+    events += desk.json("resume", "--original")
     assert good.notes() == ["one", "two", "three"]
     assert bad.notes() == ["one", "two", "two", "three"]
 

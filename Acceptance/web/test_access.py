@@ -170,7 +170,7 @@ class Access(ServedTest):
                 self.assertEqual(alert.status, plain)
                 self.assertFalse((place.runbooks / "purged").exists())
                 started = guest.api("/runs", {**limited, "override": ["skipped-guard"]}, overriding)
-                answer = guest.submit(inputs, do="resume", seen=seen, **fields)
+                answer = guest.submit(inputs, do="resume", way="0", seen=seen, **fields)
                 self.assertEqual(answer.status, correcting)
         guest.wait(started, "succeeded")
         self.assertEqual((place.runbooks / "purged").read_text(), started["run"] + "\n")

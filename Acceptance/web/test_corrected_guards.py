@@ -99,7 +99,6 @@ class CorrectedGuards(ServedTest):
     def test_a_check_that_the_run_has_made_false_can_be_overridden(self):
         self.propose_file(
             f"""on failure rollback
-            step other {{ require `test ! -e release` }}
             step lint {{ require `test -s app.conf && test ! -e release` }}
             step prepare {{ run `mkdir release` rollback `rmdir release` }} step go {{ {ASK} }}"""
         )

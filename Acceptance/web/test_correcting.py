@@ -29,7 +29,7 @@ class Correcting(ServedTest):
         review = client.submit(path, **fields).text
         seen = re.search(r'name="seen" value="([^"]+)"', review)
         self.assertTrue(seen, review)
-        return client.submit(path, do="resume", seen=seen[1], **fields)
+        return client.submit(path, do="resume", way="0", seen=seen[1], **fields)
 
     def test_an_approval_does_not_cover_other_inputs(self):
         self.place.write("job", JOB.replace("step judge", 'step go { confirm "Go?" }\nstep judge'))
@@ -42,8 +42,8 @@ class Correcting(ServedTest):
         review = ada.submit(path, **fields).text
         self.assertIn("An approval is asked for again", review)
         seen = re.search(r'name="seen" value="([^"]+)"', review)[1]
-        self.assertEqual(bob.submit(path, do="resume", seen=seen, **fields).status, 403)
-        self.assertEqual(ada.submit(path, do="resume", seen=seen, **fields).status, 303)
+        self.assertEqual(bob.submit(path, do="resume", way="0", seen=seen, **fields).status, 403)
+        self.assertEqual(ada.submit(path, do="resume", way="0", seen=seen, **fields).status, 303)
         ada.wait(run, "succeeded")
 
     def test_a_fixed_input_outlasts_a_new_default(self):

@@ -81,11 +81,9 @@ class Finding(ServedTest):
         path, fields = f"/run/{run['run']}/inputs", {"input-word": "good", "input-count": "2"}
         bob = self.place.invite("bob", "--role=start,operate")
         self.assertIn("needs the role force", bob.submit(path, **fields).text)
-        self.assertEqual(
-            bob.submit(path, do="resume", **fields, **{"step-first": "rerun"}).status, 403
-        )
         seen = re.search(r'name="seen" value="([^"]+)"', ada.submit(path, **fields).text)[1]
-        fields["step-first"] = "rerun"
+        fields["way"] = "0"
+        self.assertEqual(bob.submit(path, do="resume", seen=seen, **fields).status, 403)
         self.assertEqual(
             ada.submit(path, do="resume", seen=seen, **{**fields, "input-count": "3"}).status, 409
         )

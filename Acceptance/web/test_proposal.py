@@ -52,7 +52,7 @@ class Proposal(ServedTest):
         )
         path, fields = f"/run/{first['run']}/inputs", {"input-amount": "90000"}
         seen = re.search(r'name="seen" value="([^"]+)"', bob.submit(path, **fields).text)[1]
-        self.assertEqual(bob.submit(path, do="resume", seen=seen, **fields).status, 303)
+        self.assertEqual(bob.submit(path, do="resume", way="0", seen=seen, **fields).status, 303)
         run = bob.wait(first, lambda now: asking(now) and now["proposal"]["edits"])
         self.assertEqual(run["proposal"]["inputs"], {"amount": "90000"})
         self.assertEqual(run["proposal"]["authors"], ["ada", "bob"])

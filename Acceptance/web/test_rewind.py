@@ -41,5 +41,33 @@ class Rewind(ServedTest):
         form, fields = self.page + "/inputs", {"input-version": "v3"}
         review = self.ada.submit(form, do="review", **fields).text
         seen = re.search(r'name="seen" value="([^"]*)"', review)[1]
-        self.ada.submit(form, do="rewind", seen=seen, **fields)
+        self.ada.submit(form, do="resume", way="0", seen=seen, **fields)
         self.assertEqual(self.notes(), ["undo v2", "v3"])
+
+    def test_the_api_does_not_pass_over_an_edit(self):
+        self.place.write("work", WORK.replace("v2", "v3"))
+        self.assertEqual(self.ada.decide(self.run, "resume", 409)["error"], "edited")
+        self.ada.decide(self.run, "resume", original=True)
+        self.assertEqual(self.notes(), [])
+
+    def test_the_page_leads_from_an_edit_to_the_choices(self):
+        self.place.write("work", WORK.replace("v2", "<b>v3"))
+        refusal = self.ada.submit(self.page + "/resume", seen=self.run["revision"])
+        self.assertEqual(refusal.status, 409)
+        self.assertIn("&lt;b&gt;v3", refusal.text)
+        self.assertIn('name="original" value="yes"', refusal.text)
+        form = re.search(r'href="([^"]*/inputs)"', refusal.text)[1]
+        seen = re.search(r'name="seen" value="([^"]*)"', self.ada.send("GET", form).text)[1]
+        self.ada.submit(form, do="resume", way="0", seen=seen)
+        self.assertEqual(self.notes(), ["undo v2", "<b>v3"])
+
+    def test_an_approver_chooses_the_version_too(self):
+        steps = 'step go { confirm "Go?" } step act { run `echo old >acted` no rollback "a test" }'
+        self.place.write("asks", steps)
+        run = self.ada.wait(self.ada.start("asks"), lambda now: now["questions"])
+        self.place.write("asks", steps.replace("old", "new"))
+        yes = {"task": "go", "answer": "yes"}
+        self.assertEqual(self.ada.decide(run, "answer", 409, **yes)["error"], "edited")
+        self.ada.decide(run, "answer", original=True, **yes)
+        self.ada.wait(run, "succeeded")
+        self.assertEqual((self.place.runbooks / "acted").read_text(), "old\n")

@@ -79,10 +79,10 @@ class Windows(ConfiguredTest):
         fields["seen"] = re.search(
             r'name="seen" value="(.*?)"', self.ada.submit(path, **fields).text
         )[1]
-        self.assertIn("Override: freeze", self.ada.submit(path, do="resume", **fields).text)
+        self.assertIn("Override: freeze", self.ada.submit(path, do="resume", way="0", **fields).text)
         bob = self.place.invite("bob", "--role=start,operate")
-        self.assertEqual(bob.submit(path, do="resume", override="freeze", **fields).status, 403)
-        self.ada.submit(path, do="resume", override="freeze", **fields)
+        self.assertEqual(bob.submit(path, do="resume", way="0", override="freeze", **fields).status, 403)
+        self.ada.submit(path, do="resume", way="0", override="freeze", **fields)
         self.ada.wait(run, "succeeded")
 
     def test_neither_another_file_nor_a_missing_section_opens_it(self):

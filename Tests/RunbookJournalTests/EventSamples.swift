@@ -93,7 +93,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 76
+  static let caseCount = 77
 
   private static let runs: [Event] =
     [

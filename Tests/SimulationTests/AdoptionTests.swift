@@ -136,7 +136,7 @@ struct AdoptionTests {
     await #expect(throws: ResumeProblem.cannotAdopt) { try await simulation.drive(refused) }
   }
 
-  @Test func aRollingThatHasBegunTakesNewCodeButNoNewBatchSize() async throws {
+  @Test func aRollingThatHasBegunTakesNewCode() async throws {
     func runbook(by size: Int, _ script: String) -> String {
       """
       rolling db by \(size) {
@@ -151,10 +151,7 @@ struct AdoptionTests {
     let simulation = try Simulation(runbook(by: 1, "restart"), fleet: fleet)
     #expect(try await simulation.drive() == .ended(.failed))
     let state = await simulation.state
-    #expect(
-      try review(state, runbook(by: 2, "restart"), accepted: ["drain", "restart"]).problems == [
-        .rolling("(rolling 1)")
-      ])
+    #expect(try review(state, runbook(by: 2, "restart"), accepted: ["drain", "restart"]).isSettled)
     var resumeOptions = ResumeOptions()
     resumeOptions.review = try review(state, runbook(by: 1, "restart-b"), accepted: ["restart"])
     #expect(try await simulation.drive(resumeOptions) == .ended(.succeeded))

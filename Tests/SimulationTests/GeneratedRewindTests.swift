@@ -23,6 +23,13 @@ struct GeneratedRewindTests {
     #expect(report.findings.isEmpty, "\(report)")
   }
 
+  /// In turn: twice a batch that is kept with its old size, and a guard that fails again and is overridden.
+  @Test(arguments: [185, 524, 1289] as [UInt64])
+  func onceFoundAFaultInAChoice(seed: UInt64) async throws {
+    let report = try await RewindTrial.run(seed: seed)
+    #expect(report.findings.isEmpty, "\(report)")
+  }
+
   /// In turn: a host lost in every alternative, a drain lifted from a stopped node, a rollback after a failed second drain,
   /// a choice whose mark does not fit, kept batches that are not named, a file corrected beside a local action, and
   /// a limit that holds up the end of a drain.

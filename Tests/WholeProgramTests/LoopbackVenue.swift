@@ -63,6 +63,8 @@ final class LoopbackVenue: Venue {
     var arguments = command.arguments
     if command.verb == .run { arguments += ["--runbooks", engine.directory] }
     if command.verb == .rollback { arguments.append("--yes") }
+    // An edit that was refused stays on disk, and the operator does without it.
+    if command.verb == .resume, !arguments.contains("--adopt") { arguments.append("--original") }
     let (isRefused, text) = try await engine.drive(arguments, crashAfter: lastEvent(of: command))
     if let (_, change) = command.change { try apply(change) }
     if isRefused { return .refused(text) }

@@ -35,16 +35,14 @@ struct AdoptTests {
         Self.step("first") + Self.step("broken") + "step drop { confirm \"drop it?\" }\n"
           + Self.step("last"))
       let unaware = try await site.reprise("resume")
-      #expect(unaware.status == 1, "\(unaware.text) \(unaware.errorText)")
-      #expect(
-        unaware.errorText.contains("has changed; run \(run) continues with the original")
-          && unaware.errorText.contains("reprise resume \(run) --adopt"), "\(unaware.errorText)")
+      #expect(unaware.status == 75 && counts(site)["broken.h1"] == 1, "\(unaware.text) \(unaware.errorText)")
+      #expect(unaware.text.contains("reprise resume \(run) --adopt"), "\(unaware.text)")
       let adopted = try await site.reprise("resume", "--adopt", "--yes")
       #expect(adopted.status == 75, "\(adopted.text) \(adopted.errorText)")
       #expect(adopted.text.contains("drop it?") && counts(site)["last.h1"] == nil)
       let approved = try await site.reprise("resume", "--approve", "drop")
       #expect(approved.status == 0, "\(approved.text) \(approved.errorText)")
-      #expect(!approved.errorText.contains("has changed"), "\(approved.errorText)")
+      #expect(!approved.errorText.contains("the original"), "\(approved.errorText)")
       #expect(counts(site)["last.h1"] == 1)
     }
   }

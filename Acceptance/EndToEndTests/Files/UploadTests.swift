@@ -174,7 +174,7 @@ struct UploadTests {
       #expect(content(site, "h1") == Self.bytes(1000))
       try put(site, Self.bytes(1000, seed: 2))
       try site.write("marks/mended", "")
-      let changed = try await site.reprise("resume")
+      let changed = try await site.reprise("resume", "--original")
       #expect(changed.status == 1)
       #expect(
         (changed.text + changed.errorText).contains("has changed since this run started uploading"),

@@ -30,7 +30,7 @@ struct ScriptFileTests {
       "runbooks/work.py",
       "#!/usr/bin/env python3\nimport os\nprint(os.environ['who'], len(os.environ['token']))\n")
     #expect(try await place.reprise("plan", "work", "--only-allowed").status == 64)
-    #expect(try await place.reprise("resume").status == 1)
+    #expect(try await place.reprise("resume", "--original").status == 1)
     let adopted = try await place.reprise("resume", "--adopt", "--yes")
     #expect(adopted.status == 0 && adopted.text.contains("import os"), "\(adopted.text)")
     #expect(try await place.reprise("logs", "work").text.contains("world 12"))
@@ -60,7 +60,7 @@ struct ScriptFileTests {
 
     try place.write("runbooks/lib/tool/word.py", "WORD = 'second'\n")
     #expect(try await place.reprise("plan", "work", "--only-allowed").status == 64)
-    let stored = try await place.reprise("resume")
+    let stored = try await place.reprise("resume", "--original")
     #expect(stored.status == 1 && stored.text.contains("nobody first"), "\(stored.text)")
     let adopted = try await place.reprise(
       "resume", "--adopt", "--yes", "--rerun", "file", "--accept", "find")

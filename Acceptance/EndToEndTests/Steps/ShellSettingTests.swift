@@ -119,7 +119,7 @@ struct ShellSettingTests {
       "step backup { run `false | cat` no rollback \"a test\" }" + drop)
     #expect(try await place.reprise("run", "work").status == 1)
     try place.write("runbooks/site.runbook", "")
-    #expect(try await place.reprise("resume", "work").status == 1)
+    #expect(try await place.reprise("resume", "work", "--original").status == 1)
     #expect(read("data", place) == "rows\n")
     let adopted = try await place.reprise("resume", "work", "--adopt", "--yes")
     #expect(adopted.bothStreams.contains("shell is"), "\(adopted.bothStreams)")

@@ -4,7 +4,9 @@ import RunbookTestSupport
 
 /// A command line, as the operator types it or copies it from a screen.
 struct RewindCommand: Hashable, Sendable, CustomStringConvertible {
-  private static let flags: Set = ["--adopt", "--rewind", "--yes", "--past-point-of-no-return"]
+  private static let flags: Set = [
+    "--adopt", "--rewind", "--original", "--yes", "--past-point-of-no-return",
+  ]
   private static let options: Set = [
     "--rewind-to", "--rerun", "--accept", "--skip-rollback", "--approve", "--seen", "--input",
     "--override", "--without", "--limit", "--state", "--identity", "--known-hosts",

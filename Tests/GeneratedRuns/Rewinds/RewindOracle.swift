@@ -10,8 +10,10 @@ struct RewindOracle {
   private(set) var lineage = Lineage()
   /// The version that the run was last told to follow.
   private(set) var runbook: RewindRunbook
-  /// The chores that a command has accepted, or whose rollback it has skipped.
+  /// The chores that a command has accepted or overridden, or whose rollback it has skipped.
   private(set) var waived: Set<Int> = []
+  /// The chores that had failed on the last screen. An override is about them.
+  private var lastFailed: [Int] = []
   /// Whether the run has gone on with an edit without a rewind.
   private(set) var hasKept = false
   private(set) var outages = Outages()
@@ -56,7 +58,10 @@ struct RewindOracle {
     let names =
       command.values(of: "--skip-rollback")
       + (command.corrects ? command.values(of: "--accept") : [])
-    waived = lineage.following(waived.union(names.compactMap(PrintedScreen.chore(of:))))
+    let overridden = command.values(of: "--override").contains("skipped-guard") ? lastFailed : []
+    waived = lineage.following(
+      waived.union(names.compactMap(PrintedScreen.chore(of:)) + overridden))
+    lastFailed = screen.failed
     // Under `continue` an unreachable host counts as failed.
     if outages.hasHappened, lineage.blocks.values.contains(where: { $0.policy == .continue }) {
       hasSeenFailure = true

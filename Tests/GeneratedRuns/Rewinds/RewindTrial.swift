@@ -157,7 +157,7 @@ package struct RewindTrial {
     return screen
   }
 
-  /// The printed commands that go on. The operator gives up only a host that is gone for good, and vouches for
+  /// The printed commands that go on. The operator wants the correction, gives up only a host that is gone for good, and vouches for
   /// no action that may not have run.
   private func ways(on screen: PrintedScreen) throws -> [RewindCommand] {
     let isUnverified =
@@ -167,7 +167,7 @@ package struct RewindTrial {
     return try
       (screen.commands("resume") + screen.commands("rollback").filter { $0.has("--without") })
       .filter { $0.hosts(of: "--without").allSatisfy { $0 == gone } }
-      .filter { !$0.has("--accept") || !isUnverified }
+      .filter { (!$0.has("--accept") || !isUnverified) && !$0.has("--original") }
   }
 
   /// A command that waives something makes the oracles lenient, so it is the rarer choice.
