@@ -264,8 +264,8 @@ struct CommandLineTests {
     let undo = try await place.reprise("rollback")
     #expect(undo.status == 64 && undo.errorText.contains("`reprise rollback \(id)`"))
     let other = try await place.reprise("resume", "hello", "--input", "port=2")
-    #expect(other.status == 64)
-    #expect(other.errorText.contains("`reprise resume \(id) --adopt --input port=2`"))
+    #expect(other.status == 75)
+    #expect(other.text.contains("reprise resume \(id) --adopt --input port=2"))
     #expect(try await place.reprise("logs").status == 0)
   }
 

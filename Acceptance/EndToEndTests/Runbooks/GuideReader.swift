@@ -110,7 +110,7 @@ final class GuideReader {
     var isAnswered = false
     repeat {
       // What is typed after a question stands in the page behind it.
-      let question = /(.*(?:\[y\/n\]|Enter: later)) +(\S+)/
+      let question = /(.*(?:\[y\/n\]|Enter: later|do nothing:)) +(\S+)/
       let end = expected.firstIndex { $0.wholeMatch(of: question) != nil }
       var part = Array(expected[..<(end.map { $0 + 1 } ?? expected.endIndex)])
       expected = expected.dropFirst(part.count)
