@@ -20,6 +20,12 @@ struct GeneratedEffectTests {
     #expect(report.findings.isEmpty && report.outcomes.last == .rolledBack, "\(report)")
   }
 
+  /// A corrected `unless` holds for a step that is safe to repeat, and whose output was lost in a reboot.
+  @Test(.timeLimit(.minutes(1))) func aRerunThatCannotStartIsNotTriedForever() async throws {
+    let report = try await EffectTrial.run(seed: 17338)
+    #expect(report.findings.isEmpty, "\(report)")
+  }
+
   @Test func aRollbackBlockUndoesOrNamesEachChange() async throws {
     let seeds = (UInt64(0)...).lazy.filter {
       EffectRunbook.draft(seed: $0).steps.contains { $0.has(.undoneByBlock) }

@@ -83,6 +83,8 @@ extension RunState {
     guard let task = tasks[id], let doubt = task.openDoubt, doubt.isInterruption,
       let since = owner.since
     else { return false }
+    // `unless` has kept the last rerun from starting, so another one would not bring the output back either.
+    if doubt == .outputLost, ruling(on: id) != nil { return false }
     let purpose: Attempt.Purpose = task.undo == .none ? .forward : .rollback
     // A built-in action relies on its notes, which a new state directory lacks.
     guard let step = step(of: id, purpose),
