@@ -12,6 +12,8 @@ struct ActionWitness: Sendable {
     var status: Int?
     /// The operator has named its step since it started, or has edited the action.
     var isDecided = false
+    /// A later one has exited with 0, even if a `rollback at end` has undone that since.
+    var isMadeUpFor = false
   }
 
   private(set) var findings: [String] = []
@@ -28,7 +30,7 @@ struct ActionWitness: Sendable {
         let hasCheck = step.isChecked || step.has(.expressionCheck)
         let hasUnless = step.has(.unless) || step.has(.unlessExpression)
         let isMended = last.status != nil && hasUnless && hasCheck
-        return last.status != 0 && !isMended && !accepted.contains(site.step)
+        return last.status != 0 && !last.isMadeUpFor && !isMended && !accepted.contains(site.step)
       }.keys)
   }
 
@@ -52,7 +54,9 @@ struct ActionWitness: Sendable {
   mutating func end(_ number: Int, status: Int, at site: Site) {
     guard let position = standing[site]?.firstIndex(where: { $0.number == number }) else { return }
     standing[site]?[position].status = status
-    if status == 0 { succeeded.insert(site) }
+    guard status == 0 else { return }
+    succeeded.insert(site)
+    for earlier in 0..<position { standing[site]?[earlier].isMadeUpFor = true }
   }
 
   /// - Parameter object: nil if the rollback covers whatever its user has done there.
