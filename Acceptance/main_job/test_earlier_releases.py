@@ -96,3 +96,13 @@ def test_a_stored_rollback_still_waits_for_its_decision(desk):
     desk.reprise("resume", "decided", status=75)
     desk.reprise("resume", "decided", "--rerun=create")
     assert (desk.directory / "notes").read_text() == "dropped\nremoved\n"
+
+
+def test_a_run_with_a_corrected_list_keeps_its_items_and_its_choices(desk):
+    load(desk, "edited/2.0.sqlite")
+    restore_supervisor_directory(desk, "tenants")
+    events = [event["event"] for event in desk.json("history", "tenants", "--events")]
+    assert (events.count("originalKept"), events.count("itemsFixed")) == (1, 2)
+    desk.reprise("resume", "tenants", "--approve=go")
+    desk.reprise("rollback", "tenants", "--yes")
+    assert desk.output(run="tenants")["output"].split() == ["+acme", "+initech", "-initech", "-acme"]
