@@ -105,4 +105,9 @@ def test_a_run_with_a_corrected_list_keeps_its_items_and_its_choices(desk):
     assert (events.count("originalKept"), events.count("itemsFixed")) == (1, 2)
     desk.reprise("resume", "tenants", "--approve=go")
     desk.reprise("rollback", "tenants", "--yes")
-    assert desk.output(run="tenants")["output"].split() == ["+acme", "+initech", "-initech", "-acme"]
+    assert desk.output(run="tenants")["output"].split() == [
+        "+acme",
+        "+initech",
+        "-initech",
+        "-acme",
+    ]

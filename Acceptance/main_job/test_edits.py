@@ -126,11 +126,15 @@ def test_a_typed_input_still_wins_over_its_file(desk):
 
 def test_an_inventory_that_only_ansible_reads_hides_no_edit(desk):
     program = desk.directory / "bin/ansible-inventory"
-    hosts = '{"_meta": {"hostvars": {"a": {"ansible_connection": "local"}}}, "all": {"hosts": ["a"]}}'
+    hosts = (
+        '{"_meta": {"hostvars": {"a": {"ansible_connection": "local"}}}, "all": {"hosts": ["a"]}}'
+    )
     program.write_text(f"#!/bin/sh\necho '{hosts}'\n")
     program.chmod(0o755)
     (desk.runbooks / "hosts.ini").write_text("[app]\na ansible_connection=local\n")
-    steps = 'inventory "hosts.ini" hosts app is "a" step purge on app { run `CODE` no rollback "gone" }'
+    steps = (
+        'inventory "hosts.ini" hosts app is "a" step purge on app { run `CODE` no rollback "gone" }'
+    )
     write(desk, steps.replace("CODE", "echo old >> log; false"))
     desk.run(status=1)
     write(desk, steps.replace("CODE", "echo new >> log"))
@@ -157,7 +161,9 @@ def test_an_approval_does_not_pass_over_a_corrected_file(desk, words):
 
 @pytest.mark.parametrize("code, status, applied", [("CODE", 0, "CODE"), ("new", 75, None)])
 def test_a_yes_at_the_terminal_does_not_pass_over_an_edit(desk, code, status, applied):
-    steps = 'step go { confirm "Migrate?" } step migrate { run `echo CODE > applied` no rollback "x" }'
+    steps = (
+        'step go { confirm "Migrate?" } step migrate { run `echo CODE > applied` no rollback "x" }'
+    )
     write(desk, steps)
 
     def edit_and_agree():
@@ -249,12 +255,21 @@ def test_the_items_before_a_corrected_one_stay(desk, choice):
     desk.run("--input=tenants=acme,globex,in1tech,hooli", status=1)
     screen = desk.reprise("resume", "--input=tenants=acme,globex,initech,hooli", status=75)
     desk.reprise(*choices(screen)[choice])
-    assert text(desk, "log").split() == ["+acme", "+globex", *["-in1tech"] * choice, "+initech", "+hooli"]
+    assert text(desk, "log").split() == [
+        "+acme",
+        "+globex",
+        *["-in1tech"] * choice,
+        "+initech",
+        "+hooli",
+    ]
 
 
 @pytest.mark.parametrize(
     "way, undone, batches",
-    [("--rewind", ["-c", "-d"], ["a b", "c", "d", "e", "f"]), ("--adopt", [], ["a b", "c d", "e", "f"])],
+    [
+        ("--rewind", ["-c", "-d"], ["a b", "c", "d", "e", "f"]),
+        ("--adopt", [], ["a b", "c d", "e", "f"]),
+    ],
 )
 def test_a_corrected_batch_size_applies_to_the_unfinished_batches(desk, way, undone, batches):
     with_local_hosts(desk, *"abcdef")
@@ -306,7 +321,12 @@ def test_a_phase_with_an_apply_is_undone_as_a_whole(desk):
           apply `echo "$(cat live.pem)+$(cat live.key)" >> applied; cmp live.pem live.key`
         }""",
     )
-    for name, content in {"live.pem": "old", "live.key": "old", "site.pem": "new", "site.key": "bad"}.items():
+    for name, content in {
+        "live.pem": "old",
+        "live.key": "old",
+        "site.pem": "new",
+        "site.key": "bad",
+    }.items():
         (desk.runbooks / name).write_text(content)
     desk.run(status=1)
     (desk.runbooks / "site.key").write_text("new")
@@ -317,7 +337,8 @@ def test_a_phase_with_an_apply_is_undone_as_a_whole(desk):
 def test_nothing_is_undone_for_a_version_whose_file_is_missing(desk):
     (desk.runbooks / "app-1").write_text("one")
     fail_at_the_gate(
-        desk, 'input version = 1 step put { upload "app-$version" to "HERE/live" } step ready { check `test -e ready` }'
+        desk,
+        'input version = 1 step put { upload "app-$version" to "HERE/live" } step ready { check `test -e ready` }',
     )
     assert "app-2" in desk.reprise("resume", "--rewind", "--input=version=2", "--yes", status=64)
     assert text(desk, "live") == "one"

@@ -119,4 +119,7 @@ def test_a_resume_that_has_rolled_back_offers_no_edit_at_its_end(desk):
         'on failure rollback step a { confirm "Go?" } step s { run `%s` rollback anytime `true` }'
     )
     screen(desk, steps % "false", status=75)
-    assert screen(desk, steps % "true", "resume", "--original", "--yes", status=1).count(" --adopt") == 0
+    assert (
+        screen(desk, steps % "true", "resume", "--original", "--yes", status=1).count(" --adopt")
+        == 0
+    )

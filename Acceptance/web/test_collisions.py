@@ -215,7 +215,9 @@ class Collisions(ServedTest):
         for options, is_named in ((["--own-runs"], False), ([], True)):
             guest = self.place.invite(f"guest{len(options)}", "--role=start", *options)
             refusal = guest.api("/runs", {"runbook": "work"}, 409)
-            self.assertEqual((refusal["error"], failed in refusal["message"]), ("collision", is_named))
+            self.assertEqual(
+                (refusal["error"], failed in refusal["message"]), ("collision", is_named)
+            )
 
     def test_a_drain_holds_the_runbook_on_all_its_hosts(self):
         self.fail_drained()

@@ -71,7 +71,7 @@ class Schedules(ConfiguredTest):
     def test_two_schedules_of_one_runbook_take_turns(self):
         self.place.write(
             "work",
-            'secret token from command `echo start >> starts; echo a-long-secret`\n'
+            "secret token from command `echo start >> starts; echo a-long-secret`\n"
             'step act { run `: "$token"; echo in >> acted; until test -e go; do sleep 0.1; done; echo out >> acted` no rollback "a test" }',
         )
         self.configure(rest=daily("one", "work") + daily("two", "work"))

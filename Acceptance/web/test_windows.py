@@ -79,9 +79,13 @@ class Windows(ConfiguredTest):
         fields["seen"] = re.search(
             r'name="seen" value="(.*?)"', self.ada.submit(path, **fields).text
         )[1]
-        self.assertIn("Override: freeze", self.ada.submit(path, do="resume", way="0", **fields).text)
+        self.assertIn(
+            "Override: freeze", self.ada.submit(path, do="resume", way="0", **fields).text
+        )
         bob = self.place.invite("bob", "--role=start,operate")
-        self.assertEqual(bob.submit(path, do="resume", way="0", override="freeze", **fields).status, 403)
+        self.assertEqual(
+            bob.submit(path, do="resume", way="0", override="freeze", **fields).status, 403
+        )
         self.ada.submit(path, do="resume", way="0", override="freeze", **fields)
         self.ada.wait(run, "succeeded")
 
