@@ -26,6 +26,12 @@ struct GeneratedEffectTests {
     #expect(report.findings.isEmpty, "\(report)")
   }
 
+  /// A temporary file is undone just before a kill, and a correction then gives its step another user and skips it.
+  @Test func anApplyThatIsPendingUnderTheFormerUserStillRuns() async throws {
+    let report = try await EffectTrial.run(seed: 43584)
+    #expect(report.findings.isEmpty, "\(report)")
+  }
+
   @Test func aRollbackBlockUndoesOrNamesEachChange() async throws {
     let seeds = (UInt64(0)...).lazy.filter {
       EffectRunbook.draft(seed: $0).steps.contains { $0.has(.undoneByBlock) }

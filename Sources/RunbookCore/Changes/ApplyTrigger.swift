@@ -47,10 +47,18 @@ package struct ApplyTrigger {
   /// other user's directory, where the `apply` does not look.
   package var isDueToAnotherUser: Bool {
     let edited = writers.filter(\.changeLog.hasRecords) + formerWriters
-    if edited.isEmpty { return false }
+    if edited.isEmpty, state.proposalEdits.isEmpty { return false }
     let user = state.user(of: id)
     let applied =
       state.tasks[id]?.attempts.last { state.attempts[$0]?.end?.status == 0 }?.ordinal ?? 0
+    // A writer that was undone and then reopened has no record of its user any more.
+    let forgotten = writers.filter { !$0.isTouched && !state.proposalEdits.isEmpty }.flatMap(
+      \.attempts)
+    if forgotten.contains(where: {
+      $0.ordinal ?? 0 > applied && state.attempts[$0]?.attempt.purpose == .rollback
+    }) {
+      return true
+    }
     return edited.contains { writer in
       let foreign = ChangeRecord.all(of: writer.id, in: state).filter { $0.user != user }.flatMap(
         \.attempts)
