@@ -52,7 +52,9 @@ struct EffectOracle {
         }
         let (replaced, wanted) = (all.filter(isReplaced), all.filter { !isReplaced($0) })
         // After a rollback that has stopped at a point of no return, the first alternative gets another turn.
-        return remains(at: step.has(.atEnd) ? all : runbook.has(.noReturn) ? [] : replaced)
+        // So it does if a lost host has failed both, and a change without a rollback then counts without a new action.
+        let mayCount = runbook.has(.noReturn) || step.has(.noRollback) && hosts.count < 2
+        return remains(at: step.has(.atEnd) ? all : mayCount ? [] : replaced)
           + missing(step, at: wanted)
           + unchecked(step, at: wanted) + unfinished(at: wanted) + notLoaded(step)
       }
