@@ -94,7 +94,9 @@ def test_a_corrected_upload_is_used_or_named(desk, rewinds):
     if rewinds:
         screen = desk.reprise("resume", "--adopt", "--yes", status=75)
         desk.reprise(*printed(screen, "--rerun"), status=75)
-    desk.reprise("resume", "--approve=go", "--original")
+        desk.reprise("resume", "--approve=go")
+    else:
+        desk.reprise("resume", "--approve=go", "--original")
     assert (host.home / "executed").read_text() == ("new" if rewinds else "old")
     assert report_of(desk).get("fromBeforeCorrection") == (None if rewinds else ["copy@a", "tell"])
 

@@ -77,7 +77,7 @@ step program { run `echo new > live` rollback `echo old > live` }
     desk.run()
     desk.reprise("gc", "--older-than=0")
     host.disconnect()
-    desk.reprise("rollback", "work", "--yes", "--reconnect-for=1s", status=None)
+    desk.reprise("rollback", "work", "--yes", "--reconnect-for=1s", status=75)
     assert (desk.runbooks / "live").read_text() == "new\n"
     host.start()
     desk.reprise("resume", "work", "--accept=conf")
