@@ -1,7 +1,7 @@
 import RunbookCore
 
 /// Checks whether a run can adopt an edited runbook: finds the differences, the decisions that the operator
-/// must make, and the changes that are impossible.
+/// must make, and the changes that are impossible. It judges the run as `Keeping` leaves it.
 package struct AdoptionReview: Sendable {
   /// A changed or removed step that has already run, and still needs `--rerun` or `--accept`.
   package struct Undecided: Hashable, Sendable {
@@ -30,27 +30,32 @@ package struct AdoptionReview: Sendable {
   /// The other such tasks, if the edit has changed nothing but their checks.
   private(set) var onlyChecked: [TaskID] = []
 
-  private(set) var reopenedPhases: [Instance] = []
+  /// Nil if nothing differs, or if the run has been rewound.
+  let divergence: Divergence?
+  let keeping: Keeping?
+  private let uploads: [TaskID]
 
   /// What rollbacks will get as their actions had it, although the edit changes it.
   package var keptValues: [KeptValues] { problems.isEmpty ? KeptValues.all(in: state.assuming([.adopted(adoption)])) : [] }
 
-  private let state: RunState
+  let state: RunState
   private let edit: AdoptedEdit
-  private var guardSteps: Set<StepPath> = []
   private let rerun: [TaskName]
   private let accepted: [TaskName]
 
   package var isSettled: Bool { undecided.isEmpty && problems.isEmpty }
 
+  /// - Parameters:
+  ///   - uploads: the tasks whose file has changed.
+  ///   - isRewound: a rewind has gone back already.
   package init(
     _ state: RunState, plan: Plan, binding: Binding, sources: [String: String],
     inventory: String? = nil, rerun: [TaskName], accepted: [TaskName], without: [String] = [],
-    like other: AdoptionReview? = nil, by person: String
+    uploads: [TaskID] = [], isRewound: Bool = false, like other: AdoptionReview? = nil, by person: String
   ) {
-    let state = state.assuming(
+    var state = state.assuming(
       state.abandoning(without, by: person) + state.scopesToReopen.map(Event.scopeReopened))
-    self.state = state
+    self.uploads = other?.uploads ?? uploads
     self.rerun = rerun
     self.accepted = accepted
     let listed = binding
@@ -67,6 +72,22 @@ package struct AdoptionReview: Sendable {
     adoption = Adoption(
       plan: plan, binding: binding, sources: sources, inventory: inventory, by: person)
     adoption.renamed = Dictionary(difference.renamed.map { ($0.old, $0.new) }) { $1 }
+    divergence = isRewound || difference.isEmpty ? nil : other?.divergence ?? Divergence(of: state, from: adoption, difference)
+    if isRewound || difference.isEmpty && self.uploads.isEmpty {
+      keeping = nil
+    } else {
+      let places = Set(self.uploads.map(\.instance)).union(divergence?.places ?? [])
+      let finished = state.tasks(where: \.hasSucceeded).map(\.id)
+      let again = rerun.isEmpty ? [] : finished.filter { [names = state.stepNames] in Self.startsAgain($0, rerun, accepted, names) }
+      let removed = Set(state.binding.groups.values.joined()).subtracting(binding.groups.values.joined())
+      let keeping = Keeping(
+        from: places, edited: divergence?.editedPlaces ?? [], rerun: again, accepted: accepted, removedHosts: removed, in: state)
+      used = Set(rerun.meaning(keeping.repeated, in: state) + Self.fitting(accepted, from: places, in: state))
+      problems = keeping.outdatedLoops.compactMap { state.index.node(named: $0.path).flatMap { state.index[$0].loop?.items } }
+        .map { .loop($0.name) }.withoutRepeats
+      (self.keeping, state) = (keeping, state.assuming(keeping.event, with: keeping.adjustments))
+    }
+    self.state = state
     edit = AdoptedEdit(
       from: state, to: RunState(plan: plan, binding: binding),
       renaming: StepRenaming(names: adoption.renamed))
@@ -76,12 +97,7 @@ package struct AdoptionReview: Sendable {
     let others =
       state.index.steps.map(\.path).filter { begun.contains($0) && edit.moves(newName(of: $0)) }
       + difference.added.filter(begun.contains)
-    let guards = edit.dependentGuards
-    (guardSteps, reopenedPhases) = (Set(guards.steps), guards.phases)
     for step in changed + others.filter({ !changed.contains($0) }) { judge(step, isGone: false) }
-    for step in guards.steps where begun.contains(step) && !(changed + others).contains(step) {
-      judge(step, isGone: false, isEdited: false)
-    }
     for step in difference.removed { judge(step, isGone: true) }
     judgeDoneActions()
     for names in difference.renamed where begun.contains(names.new) {
@@ -98,8 +114,16 @@ package struct AdoptionReview: Sendable {
       .map(AdoptionProblem.rollbackBlock)
     checkBatches()
     checkPointsOfNoReturn()
-    checkAnswers()
     if problems.isEmpty { findRepeated() }
+  }
+
+  /// The arguments of `--accept` that name nothing but what is finished, skipped or underway from these places on.
+  private static func fitting(_ accepted: [TaskName], from places: Set<Instance>, in state: RunState) -> [TaskName] {
+    if accepted.isEmpty { return [] }
+    let stretch = Stretch(from: places, in: state.index)
+    let reached = Stretch.reached(in: state).filter(stretch.contains).map { TaskID($0.path, batch: $0.batch) }
+    let byHand = accepted.meaning(ByHand.tasks(in: state), in: state)
+    return accepted.meaning(reached + stretch.tasks(in: state).map(\.id), in: state).filter { !byHand.contains($0) }
   }
 
   /// The hosts whose login the edit changes and that should still have state of the run, with the new login. The
@@ -117,7 +141,7 @@ package struct AdoptionReview: Sendable {
     let names = problems.compactMap { problem -> String? in
       switch problem {
       case .rolledBack(let name), .rollbackBlock(let name), .rolling(let name), .moved(let name), .redelegated(let name),
-        .neverUndone(let name), .builtUpon(let name), .uncertainHosts(let name), .answerUsed(let name):
+        .neverUndone(let name), .builtUpon(let name), .uncertainHosts(let name):
         name
       case .underway, .inDoubt, .locks, .pointOfNoReturn, .loop, .nameTaken, .hostRenamed, .hostReplaced, .hostReturns, .noValue:
         nil
@@ -184,45 +208,25 @@ package struct AdoptionReview: Sendable {
     }
   }
 
-  /// An action keeps the answer that it has used, unless the operator says otherwise with `--rerun`.
-  private mutating func checkAnswers() {
-    guard state.index.steps.contains(where: { $0.askedValue != nil }) else { return }
-    let edited = state.assuming([.adopted(adoption)])
-    let stuck = edited.askedAgain(since: state, StepRenaming(names: adoption.renamed)).filter { id in
-      let readers = AnswerReaders(of: id, in: edited)
-      return readers.isBinding || readers.hasActed && !adoption.rerun.contains(id)
-    }
-    problems += Set(stuck.map(\.step)).sorted().map(AdoptionProblem.answerUsed)
-  }
-
   /// Decides what becomes of the tasks of a step that is changed or gone.
-  ///
-  /// - Parameter isEdited: false if it only rests on a corrected input. Then a skipped action stays skipped, and work that is
-  ///   underway goes on; the scheduler repeats it if it is read-only.
-  private mutating func judge(_ step: StepPath, isGone: Bool, isEdited: Bool = true) {
+  private mutating func judge(_ step: StepPath, isGone: Bool) {
     var open: [TaskID] = []
-    var isKept = !isEdited && state.index.step(step)?.changesHost == true
-    let isRequiring = isKept && state.index.step(step)?.requires.isEmpty == false
+    var isKept = false
     let edit = edit
     let removed = edit.removedHosts.subtracting(adoption.binding.groups.values.joined())
     let tasks = state.tasks.values.filter { $0.id.step == step }
       .sorted { $0.id.description < $1.id.description }
     lazy var changesOnlyChecks = edit.changesOnlyChecks(of: step)
     lazy var changesOnlyIterations = !isGone && edit.changesOnlyIterations(of: step)
-    // During a rollback, a step that stays is accepted by default, unless it guards a corrected input.
-    let isAtIssue = guardSteps.contains(step) || !state.rollbacks.isEmpty && tasks.contains { startsAgain($0.id) }
+    // During a rollback, a step that stays is accepted by default, unless a guard may rest on it.
+    let mayGuard = state.index.step(step).map { $0.changesHost ? !$0.requires.isEmpty : !$0.outputs.isEmpty } == true
+    let isAtIssue = !state.rollbacks.isEmpty && (mayGuard && !state.barrier().isEmpty || tasks.contains { startsAgain($0.id) })
     let takenBack = Set(tasks.filter { state.isUndone($0.id) }.map(\.id.instance)).filter { !isAtIssue || state.isTakenBack($0) }
     let outlasting = isAtIssue ? state.outlastingRollback(among: tasks.filter(\.hasSucceeded)) : []
     for task in tasks {
       let renamed = StepRenaming(names: adoption.renamed)(task.id)
       let isTakenBack = takenBack.contains(task.id.instance)
       switch outlasting.contains(task.id) ? .ran : standing(task, isGone: isGone, isTakenBack: isTakenBack) {
-      // Its `require` has held for the old value only, like that of a finished action. A doubt has its own decision.
-      case .underway where !isEdited, .polling where !isEdited, .inDoubt where !isEdited:
-        isKept = true
-        if isRequiring, task.undo == .none, !state.unsettled.contains(task.id), !isNamed(task.id, isGone: true) {
-          open.append(task.id)
-        }
       case .polling where task.isAskingUndo:
         if changesOnlyChecks { isKept = true } else { problems.append(.underway(task.id)) }
       case .polling:
@@ -290,8 +294,9 @@ package struct AdoptionReview: Sendable {
   }
 
   /// Whether `--rerun` applies to the task. An argument that names the host wins over one that does not.
-  private func startsAgain(_ id: TaskID) -> Bool {
-    let names = state.stepNames
+  private func startsAgain(_ id: TaskID) -> Bool { Self.startsAgain(id, rerun, accepted, state.stepNames) }
+
+  private static func startsAgain(_ id: TaskID, _ rerun: [TaskName], _ accepted: [TaskName], _ names: [StepPath]) -> Bool {
     let again = rerun.filter { $0.means(id, among: names) }
     let kept = accepted.filter { $0.means(id, among: names) }
     return again.contains { $0.host != nil } || !again.isEmpty && !kept.contains { $0.host != nil }
@@ -473,8 +478,6 @@ package enum AdoptionProblem: Hashable, Sendable {
   case builtUpon(String)
   /// A kept step or a started `rolling` finds its hosts in an output, which might select others now.
   case uncertainHosts(String)
-  /// An `ask` would be asked again, but the run is bound to its answer.
-  case answerUsed(StepPath)
   /// An accepted task has no value for an output of the edited step.
   case noValue(TaskID, output: String)
 }

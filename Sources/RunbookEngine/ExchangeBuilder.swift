@@ -13,6 +13,7 @@ package struct ExchangeBuilder {
   /// The whole attempt: guards, action, checks, outputs; or the rollback.
   package func exchange(for id: TaskID, _ attempt: Attempt, now: Timestamp) -> Exchange? {
     guard attempt.purpose == .forward else { return RollbackBuilder(of: id, self)?.exchange(attempt, now: now) }
+    if let past = state.asSeen(byReinstated: id) { return Self(past, vault).exchange(for: id, attempt, now: now) }
     guard let step = state.index.step(id.step) else { return nil }
     let fileGuard = fileGuard(id, step, .forward)
     var items = ClockProbe.items(before: id, step, in: state) + probes(.require, step.requires, id, step)
@@ -56,6 +57,7 @@ package struct ExchangeBuilder {
   package func poll(for id: TaskID, key: String) -> Exchange? {
     guard let step = state.index.step(id.step), let task = state.tasks[id] else { return nil }
     if task.isAskingUndo { return RollbackBuilder(of: id, self)?.poll(task, key: key) }
+    if let past = state.asSeen(byReinstated: id) { return Self(past, vault).poll(for: id, key: key) }
     let items: [Exchange.Item]
     if case .polling(_, .settling) = task.phase {
       items = probes(.check, step.checks, id, step) { !$0.readsOwnOutputs }

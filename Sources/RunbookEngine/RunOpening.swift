@@ -103,11 +103,14 @@ package struct RunOpening: Sendable {
     let outdated = (resumeOptions.correction?.outdated ?? [])
       + (ended.rerun.isEmpty ? [] : Stretch(after: Set(ended.rerun.map(\.instance)), in: state).starts)
     let files = resumeOptions.correction.flatMap { $0.rewind == nil ? $0.offer.changedFiles.map(\.path) : nil } ?? []
+    if let keeping = resumeOptions.review?.keeping ?? ended.keeping, !keeping.adjustments.isEmpty {
+      record(Fact(time: opener.now, event: keeping.event, adjustments: keeping.adjustments))
+    }
     if !outdated.isEmpty { record(.resultsKept(from: outdated, files: files.withoutRepeats), opener) }
     // An operator who corrects a failing run wants the failed tasks retried.
     if correct(resumeOptions, opener), state.inFlight.isEmpty { triesAgain = true }
     let renamed = StepRenaming(names: self.state.corrections.pendingAdoption == nil ? resumeOptions.adoption?.adoption.renamed ?? [:] : [:])
-    for id in (ended.rerun + ended.readers).withoutRepeats.map({ renamed($0) })
+    for id in ended.rerun.withoutRepeats.map({ renamed($0) })
     where self.state.tasks[id]?.hasSucceeded == true && !self.state.isUndone(id) {
       record(.taskReopened(id, by: opener.operator), opener)
     }
@@ -177,9 +180,7 @@ package struct RunOpening: Sendable {
   package mutating func keep(_ files: [UploadedFile]) {
     let ids = files.flatMap(\.tasks).filter { !state.corrections.outdatedTasks.contains($0) }
     guard !ids.isEmpty, state.rollbacks[Instance("")] == nil, let time = facts.last?.time else { return }
-    let fact = Fact(time: time, event: .resultsKept(from: Stretch(from: ids.map(\.instance), in: state.index).starts))
-    state.apply(fact)
-    facts.append(fact)
+    record(state.deciding(.resultsKept(from: Stretch(from: ids.map(\.instance), in: state.index).starts), at: time))
   }
 
   /// Starts the rewind, or adopts the edit. Returns false if there is neither.
@@ -198,7 +199,6 @@ package struct RunOpening: Sendable {
     }
     guard let review = resumeOptions.review, !review.difference.isEmpty else { return false }
     adopt(review.adoption, opener)
-    for phase in review.reopenedPhases where state.leftOutScopes.contains(phase) { record(.conditionReopened(phase), opener) }
     for id in review.rechecked { record(.roundBegun(id, .outputs), opener) }
     return true
   }
@@ -241,8 +241,9 @@ package struct RunOpening: Sendable {
     if !names.isEmpty { record(.locksTaken(names), opener) }
   }
 
-  mutating func record(_ event: Event, _ opener: Opener) {
-    let fact = Fact(time: opener.now, event: event)
+  mutating func record(_ event: Event, _ opener: Opener) { record(state.deciding(event, at: opener.now)) }
+
+  package mutating func record(_ fact: Fact) {
     state.apply(fact)
     facts.append(fact)
   }

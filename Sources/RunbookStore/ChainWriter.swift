@@ -36,7 +36,7 @@ struct ChainWriter: Sendable {
     var hash = head.hash
     for (index, entry) in entries.enumerated() {
       check(entry)
-      let body = EventCoding.encode(entry.fact.event)
+      let body = EventCoding.encode(entry.fact.event, entry.fact.adjustments)
       let digest = entry.output.isEmpty ? nil : SHA256.hash(entry.output)
       let sequence = head.sequence + index + 1
       let time = entry.fact.time.milliseconds

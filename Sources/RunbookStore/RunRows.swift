@@ -189,7 +189,7 @@ struct BorrowedEventRow {
   var hash: UnsafeRawBufferPointer
 
   func fact() throws -> Fact {
-    Fact(time: Timestamp(milliseconds: time), event: try EventCoding.decode(buffer: body))
+    try EventCoding.fact(in: body, at: Timestamp(milliseconds: time))
   }
 }
 

@@ -15,6 +15,7 @@ enum EventSamples {
     case .runStarted: "runStarted"
     case .rewindStarted: "rewindStarted"
     case .rewindEnded: "rewindEnded"
+    case .wentBack: "wentBack"
     case .resultsKept: "resultsKept"
     case .taskReinstated: "taskReinstated"
     case .checksRetried: "checksRetried"
@@ -273,7 +274,7 @@ enum EventSamples {
         adoption: Adoption(
           plan: sampleSource("7f3c").plan, binding: sampleSource("7f3c").binding, sources: [:], by: "root"),
         by: "root")),
-    .rewindEnded, .ownerLeft(.rewound), .resultsKept(from: [instance], files: ["/srv/payload"]), .taskReinstated(task),
+    .rewindEnded, .ownerLeft(.rewound), .wentBack(repeating: ["room"]), .resultsKept(from: [instance], files: ["/srv/payload"]), .taskReinstated(task),
     .checksRetried(task, by: "root"),
     .locksTaken(["patroni:a", "b"]), .hostLocked(host: "db-1"),
     .hostUnlocked(host: "db-1", problem: nil),

@@ -16,6 +16,7 @@ struct CorrectedRunTests {
   private static let gate = "step gate { check `open` }"
   private static let pay = "step pay on db { run `pay $amount` rollback `-pay` }"
   private static let change = "step prepare { run `prepare` rollback `-prepare` }"
+  private static let other = "step note { run `note` rollback `-note` }"
   private static let idle = "phase small { step idle { check `true` } }"
 
   /// `SIZE` stands for a value that follows from the amount.
@@ -70,17 +71,24 @@ struct CorrectedRunTests {
     return run
   }
 
-  /// Adopts another amount, and accepts every changed step that is not to be rerun.
+  /// Takes another amount without undoing anything, and accepts whatever must be named and is not to be rerun.
   private func correct(_ run: Simulation, _ body: String, to amount: Int, rerun: [String])
     async throws -> Ending
   {
-    let (text, hosts) = (runbook(body, amount), ["db1", "db2"])
-    let changed = try await run.review(text, hosts: hosts).undecided.map(\.step)
-    let review = try await run.review(
-      text, hosts: hosts, rerun: changed.filter(rerun.contains),
-      accept: changed.filter { !rerun.contains($0) })
-    try #require(review.isSettled, "\(review.problems)")
-    return try await ending(run, ResumeOptions(review: review))
+    try await keep(run, runbook(body, amount), rerun: rerun)
+  }
+
+  private func keep(_ run: Simulation, _ text: String, hosts: Int = 2, rerun: [String])
+    async throws -> Ending
+  {
+    let finished = await run.state.tasks(where: \.hasSucceeded).map(\.id)
+    let again = rerun.filter { !TaskName($0).fitting(finished).isEmpty }
+    let first = try await run.correction(text, hosts: hosts, rerun: again)
+    let accepted = first.isSettled ? [] : try #require(first.offer.keeping?.accepted, "\(first.problems)")
+    var options = ResumeOptions()
+    options.correction = try await run.correction(text, hosts: hosts, rerun: again, accept: accepted)
+    (options.rerun, options.accepted) = (again.map { TaskName($0) }, accepted.map { TaskName($0) })
+    return try await ending(run, options)
   }
 
   private func ending(_ run: Simulation, _ options: ResumeOptions) async throws -> Ending {
@@ -134,7 +142,7 @@ struct CorrectedRunTests {
     "first of { phase small { step test { require rows <= 100 } \(gate) \(pay) } phase big { step go { \(ask) } } }",
     "phase small when rows <= 100 { \(gate) \(pay) } phase big when rows > 100 { step go { \(ask) } }",
   ])
-  func aChangeStopsOnARouteThatWasChosenForTheOldAmount(_ body: String) async throws {
+  func aRouteThatWasChosenForTheOldAmountIsChosenAgain(_ body: String) async throws {
     let run = try world.simulate(runbook(body, 5), hosts: 2)
     for amount in [5, 900] { world.answer("count \(amount)", "\(amount)") }
     run.fleet.setReachable("db1", false)
@@ -142,17 +150,18 @@ struct CorrectedRunTests {
     _ = try await run.drive()
     run.fleet.setReachable("db1", true)
     run.fleet.setReachable("db2", true)
-    #expect(try await correct(run, body, to: 900, rerun: ["count"]) == .needsOverride)
+    #expect(try await correct(run, body, to: 900, rerun: ["count"]) == .asks)
     #expect(world.log == [])
   }
 
   @Test(arguments: [
-    #"for x in ["a", "b"] { step go { \#(ask) } } \#(gate) \#(pay)"#,
-    "rolling db by 1 { step go on db { \(ask) } } \(gate) \(pay)",
+    #"for x in ["a", "b"] { step go { \#(ask) } } \#(other) \#(gate) \#(pay)"#,
+    "rolling db by 1 { step go on db { \(ask) } } \(other) \(gate) \(pay)",
     #"for x in ["a", "b"] { step go when x == "a" { \#(ask) } step gate { check `open $x` } \#(pay) }"#,
     #"rolling db by 1 { step gate on db { check `open` } \#(pay) step go on db where name == "db1" { \#(ask) } }"#,
   ])
-  func anApprovalInAFinishedIterationIsAskedForOnceMore(_ body: String) async throws {
+  func anApprovalInAFinishedIterationIsAskedForOnceMore(_ loop: String) async throws {
+    let body = "\(Self.change) \(loop)"
     let run = try await stopped(body, failing: body.contains("gate on db") ? ["open@db2"] : nil)
     #expect(try await correct(run, body, to: 900, rerun: []) == .asks && payments(of: 900) == [])
     #expect(try await ending(run, .init()) == .asks && payments(of: 900) == [])
@@ -162,7 +171,6 @@ struct CorrectedRunTests {
   @Test(arguments: [
     "step size { output other: int from `count 1` } step go when other > 100 { \(ask) }",
     "first of { \(idle) phase forced { step go { \(ask) } } }",
-    "first of { phase gentle { step try { run `try $amount` rollback `-try` } } phase forced { step go { \(ask) } } }",
   ])
   func aQuestionThatDoesNotDependOnTheAmountStaysSkipped(_ question: String) async throws {
     let body = "\(question) \(Self.gate) \(Self.pay)"
@@ -172,7 +180,7 @@ struct CorrectedRunTests {
   @Test(
     arguments: [
       "step fetch { run `fetch $amount` rollback `-fetch` } step size { output n from `size` } QUESTION",
-      "step go { require rows > 100 \(ask) on failure continue }",
+      "step go { require rows > 100 \(ask) on failure continue } \(other)",
     ], [[], ["fetch"]])
   func theAmountMayReachTheQuestionIndirectly(_ way: String, rerun: [String]) async throws {
     let body =
@@ -193,8 +201,9 @@ struct CorrectedRunTests {
     func text(_ amount: Int) -> String { "input amount = \(amount) \(body)" }
     let run = try world.simulate(text(5))
     try #require(try await run.drive() == .ended(.failed))
-    let review = try await run.review(text(900), accept: ["size"])
-    #expect(try await ending(run, .init(review: review)) == .needsOverride)
+    var options = ResumeOptions()
+    options.correction = try await run.correction(text(900), hosts: 3, accept: ["size"])
+    #expect(try await ending(run, options) == .needsOverride)
     #expect(world.log == [])
   }
 
@@ -230,7 +239,7 @@ struct CorrectedRunTests {
       """
     world.answer("who 5", "db2")
     let run = try await stopped(body)
-    #expect(try await correct(run, body, to: 900, rerun: ["who"]) == .needsOverride)
+    #expect(try await correct(run, body, to: 900, rerun: ["who"]) == .asks)
     #expect(payments(of: 900) == [])
   }
 
@@ -243,7 +252,7 @@ struct CorrectedRunTests {
     world.answer("items 5", "tidy")
     world.answer("items 900", "purge\ntidy")
     let run = try await stopped(body)
-    #expect(try await correct(run, body, to: 900, rerun: rerun) == .needsOverride)
+    #expect(try await correct(run, body, to: 900, rerun: rerun) == .asks)
     #expect(payments(of: 900) == [])
   }
 
@@ -258,7 +267,7 @@ struct CorrectedRunTests {
   }
 
   @Test func anOverrideHoldsForOneCorrection() async throws {
-    let body = "step go when rows > 100 { \(Self.ask) } \(Self.gate) \(Self.pay)"
+    let body = "step go when rows > 100 { \(Self.ask) } \(Self.other) \(Self.gate) \(Self.pay)"
     let run = try await stopped(body)
     try #require(try await correct(run, body, to: 900, rerun: []) == .needsOverride)
     let failure = await run.outcome(of: "pay@db1")

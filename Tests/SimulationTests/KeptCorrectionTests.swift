@@ -48,7 +48,7 @@ struct KeptCorrectionTests {
     #expect(!world.log.contains("pay 900@local"))
   }
 
-  @Test func theRequirementOfARunningActionMustBeNamed() async throws {
+  @Test func aRunningActionIsKeptWithItsRequirementAndNamed() async throws {
     func text(_ amount: Int) -> String {
       """
       input amount = \(amount) step count { output rows: int from `count $amount` }
@@ -65,11 +65,10 @@ struct KeptCorrectionTests {
       after: {
         if case .probeAnswered(_, let answer, _) = $0 { answer.stage == .require } else { false }
       })
-    let review = try await run.correction(text(900), accept: ["count"])
-    #expect(!review.isSettled && review.offer.keeping?.accepted == ["count", "copy"])
     let named = try await run.correction(text(900), accept: ["count", "copy"])
     #expect(try await run.resume(named, accept: ["count", "copy"]) == .ended(.succeeded))
     #expect(world.log == ["slow copy@local", "pay 900@local"])
+    #expect(await run.situation.stillChanged.outdated.map(\.step) == ["count", "copy"])
   }
 
   @Test(arguments: [true, false])
@@ -121,7 +120,7 @@ struct KeptCorrectionTests {
     #expect(world.log == ["burn", "try", "-try", "other"].map { $0 + "@local" })
   }
 
-  @Test func aLoopThatHadNoItemsIsNamed() async throws {
+  @Test func aLoopThatHadNoItemsGetsThoseThatAreReadNow() async throws {
     func text(_ wanted: Bool) -> String {
       """
       input wanted = \(wanted)
@@ -133,7 +132,76 @@ struct KeptCorrectionTests {
     world.answer("items", "a")
     let run = try await stopped(text(false))
     #expect(try await run.resume(run.correction(text(true))) == .ended(.succeeded))
-    #expect(await run.situation.stillChanged.outdated.map(\.step) == ["put", "make"])
+    #expect(await run.situation.stillChanged.outdated.map(\.step) == ["put"])
+    #expect(world.log == ["put@local", "make a@local"])
+  }
+
+  private static func release(_ version: Int) -> String {
+    """
+    input version = \(version)
+    step fetch { run `fetch $version` rollback `-fetch` }
+    step room { require `room $version` }
+    step fresh { require `fresh` }
+    step look { output old from `current` }
+    step switch { run `switch` rollback `switch $old` }
+    step ready { output port from `port` check `ready` }
+    \(gate) step clean { run `remove $old $port` no rollback "it is old" }
+    """
+  }
+
+  @Test func whatAKeptChangeMayHaveReplacedIsNotLookedAtAgain() async throws {
+    world.answer("current@local", inTurn: ["v1", "v2"])
+    world.answer("port@local", inTurn: ["80", "81"])
+    let run = try await stopped(Self.release(2))
+    world.fail("fresh@local")
+    let review = try await run.correction(Self.release(3), accept: ["fetch"])
+    #expect(review.offer.keeping?.repeated == ["room", "ready"])
+    #expect(try await run.resume(review, accept: ["fetch"]) == .ended(.succeeded))
+    #expect(world.probes.contains("room 3@local") && world.log.last == "remove v1 81@local")
+  }
+
+  @Test func aGuardThatFailsWhenItIsRepeatedOffersTheRewindBeforeTheOverride() async throws {
+    let run = try await stopped(Self.release(2))
+    world.fail("room 3@local")
+    let review = try await run.correction(Self.release(3), accept: ["fetch"])
+    #expect(try await run.resume(review, accept: ["fetch"]) == .ended(.failed))
+    let ways = await run.situation.next.alternatives.filter { $0 != .rollback }
+    #expect(ways == [.rewindKept, .resumeOverriding([.skippedGuard])])
+    #expect(try await run.drive(.init(overriding: [.skippedGuard])) == .ended(.succeeded))
+  }
+
+  @Test func aCanaryThatIsRepeatedInPlaceIsCheckedAgain() async throws {
+    func text(_ version: Int) -> String {
+      """
+      input version = \(version)
+      step canary { run `canary $version` rollback `-canary` }
+      step verify { check `healthy` }
+      step rest { run `rest $version` rollback `-rest` } \(Self.gate)
+      """
+    }
+    let run = try await stopped(text(2))
+    world.fail("healthy@local")
+    let review = try await run.correction(text(3), rerun: ["canary", "rest"])
+    #expect(try await run.resume(review, rerun: ["canary", "rest"]) == .ended(.failed))
+    #expect(world.log.last == "canary 3@local")
+  }
+
+  @Test func aRollbackDrainsAgainWithTheValueThatTheDrainHad() async throws {
+    func text(_ pool: String) -> String {
+      """
+      input pool = "\(pool)"
+      phase p {
+        step drain { run `drain $pool` rollback at end `-drain $pool` }
+        step a { run `a` rollback `-a` }
+      }
+      \(Self.gate)
+      """
+    }
+    let run = try await stopped(text("blue"))
+    let review = try await run.correction(text("green"), accept: ["drain"])
+    #expect(try await run.resume(review, accept: ["drain"]) == .ended(.succeeded))
+    let actions = try await world.actions { _ = try await run.rollBack() }
+    #expect(actions == ["drain blue@local", "-a@local", "-drain blue@local"])
   }
 
   @Test func anAlternativeThatWasGivenUpIsNamed() async throws {

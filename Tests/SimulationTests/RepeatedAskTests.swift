@@ -57,10 +57,10 @@ struct RepeatedAskTests {
   }
 
   @Test(arguments: [true, false])
-  func stopsAPhaseThatHasBegun(isRerun: Bool) async throws {
+  func skipsTheRestOfAPhaseThatHasBegun(isRerun: Bool) async throws {
     let rest =
       "phase p when days > 0 { step prepare { run `prepare` rollback `-` } \(Self.pause) \(Self.wipe) }"
-    #expect(try await answer(rest, first: "3", then: "0", isRerun: isRerun) == .ended(.failed))
+    #expect(try await answer(rest, first: "3", then: "0", isRerun: isRerun) == .ended(.succeeded))
     #expect(world.log == ["prepare@local"])
   }
 
@@ -95,22 +95,29 @@ struct RepeatedAskTests {
     #expect(world.log == ["wipe 30@local"])
   }
 
-  @Test func isRefusedIfAnActionHasUsedTheAnswerToACondition() async throws {
+  @Test func leavesAChangeThatItsConditionHasLetRun() async throws {
     let rest =
       "step prepare when days > 0 { run `prepare` rollback `-` } \(Self.pause) \(Self.wipe)"
-    let review = try await start(rest, answering: "3").review(body("two", rest), accept: ["keep"])
-    #expect(review.problems == [.answerUsed("keep")])
+    #expect(try await answer(rest, first: "3", then: "4", isRerun: false) == .ended(.succeeded))
+    #expect(world.log == ["prepare@local", "wipe two@local"])
   }
 
-  @Test func stopsAPhaseWhoseConditionIsDerivedFromIt() async throws {
+  @Test func skipsTheRestOfAPhaseWhoseConditionIsDerivedFromIt() async throws {
     world.answer("some 3", "true")
     world.answer("some 0", "false")
     let rest = """
       step judge { output ok: bool from `some $days` }
       phase p when ok { step prepare { run `prepare` rollback `-` } \(Self.pause) \(Self.wipe) }
       """
-    #expect(try await answer(rest, first: "3", then: "0", isRerun: true) == .ended(.failed))
+    #expect(try await answer(rest, first: "3", then: "0", isRerun: true) == .ended(.succeeded))
     #expect(world.log == ["prepare@local"])
+  }
+
+  @Test func stopsAPhaseThatHasATemporaryChangeInEffect() async throws {
+    let drain = "step drain { run `drain` rollback at end `-drain` }"
+    let rest = "phase p when days > 0 { \(drain) \(Self.pause) \(Self.wipe) }"
+    #expect(try await answer(rest, first: "3", then: "0", isRerun: true) == .ended(.failed))
+    #expect(world.log == ["drain@local"])
   }
 
   @Test func letsAPhaseFinishThatHasMadeItsOwnConditionFalse() async throws {
@@ -142,7 +149,7 @@ struct RepeatedAskTests {
     world.answer("since 3", "first")
     let end = try await answer(
       "step date { output since from `since $days` } \(Self.pause) step wipe { run `wipe $since` no rollback \"a test\" }",
-      first: "3", then: "3", isRerun: true, meanwhile: { world.answer("since 3", "later") })
+      first: "3", then: "3", isRerun: false, meanwhile: { world.answer("since 3", "later") })
     #expect(end == .ended(.succeeded))
     #expect(world.log == ["wipe first@local"])
   }
@@ -154,7 +161,7 @@ struct RepeatedAskTests {
       for file in files { step prepare { run `prepare $file` rollback `-` } \(Self.pause) }
       """
     let review = try await start(rest, answering: "3").review(body("two", rest), rerun: ["keep"])
-    #expect(review.problems == [.answerUsed("keep")])
+    #expect(review.problems == [.loop("file")])
   }
 
   @Test(arguments: [

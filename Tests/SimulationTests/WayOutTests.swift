@@ -114,7 +114,24 @@ struct WayOutTests {
       step count { output n: int from `count` } step cap when n > 100 { require `permit` }
       step gate { check `open` }
       """, by: "open@local")
-    await #expect(throws: ResumeProblem.bypassesGuard("cap", rerun: "count")) {
+    world.answer("count", "900")
+    world.fail("permit@local")
+    #expect(try await run.resume(rerun: ["count"]) == .ended(.failed))
+    #expect(world.probes.last == "permit@local")
+  }
+
+  @Test func aRerunPassesNoGuardOfAnAlternativeThatIsRuledOut() async throws {
+    world.answer("count", "5")
+    let run = try await failed(
+      """
+      step count { output n: int from `count` }
+      first of {
+        phase big when n > 100 { step cap { require `permit` } }
+        phase small { step a { run `a` rollback `-a` } }
+      }
+      step gate { check `open` }
+      """, by: "open@local")
+    await #expect(throws: ResumeProblem.bypassesGuard("big", rerun: "count")) {
       try await run.resume(rerun: ["count"])
     }
     world.fail()

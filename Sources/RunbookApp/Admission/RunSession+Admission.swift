@@ -28,9 +28,7 @@ extension RunSession {
       return true
     }
     if case .laterRuns(let later) = obstacle, agrees(later), let time = opening.facts.last?.time {
-      let fact = Fact(time: time, event: .overridden(.laterRuns, by: Person.current.description))
-      opening.state.apply(fact)
-      opening.facts.append(fact)
+      opening.record(opening.state.deciding(.overridden(.laterRuns, by: Person.current.description), at: time))
       return true
     }
     if Person.isStandby { await leave(.blackout(obstacle.blackout)) }

@@ -132,10 +132,6 @@ package struct ErrorText {
       return text(
         "\(step) has started on hosts that an output selected, and might select others after the edit",
         "keep its hosts as they were, and give new hosts a run of their own with --limit")
-    case .answerUsed(let step):
-      return text(
-        "\(step) would have to be asked again, but a step has started with its answer",
-        "keep its question as it was, or roll the run back and start a new one")
     case .locks:
       return text(
         "the edited runbook declares different locks from those that run \(run) holds",

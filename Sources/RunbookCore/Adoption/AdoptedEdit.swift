@@ -1,5 +1,5 @@
 /// What an adoption means for the hosts and the places of work that has already started.
-package struct AdoptedEdit {
+package struct AdoptedEdit: Sendable {
   private let before: RunState
   private let after: RunState
   private let renaming: StepRenaming
@@ -102,21 +102,6 @@ package struct AdoptedEdit {
     return (was.worded, was.raw) == (becomes.worded, becomes.raw)
   }
 
-  /// The steps, by their old paths, that count as changed because a guard rests on a corrected input, and the skipped
-  /// phases that are decided again for that reason.
-  package var dependentGuards: (steps: [StepPath], phases: [Instance]) {
-    guard before.rollbacks[Instance("")] == nil || !before.barrier().isEmpty else {
-      return ([], [])
-    }
-    let changed = after.binding.inputs.filter {
-      before.binding.inputs[$0.key] ?? $0.value != $0.value
-    }
-    let guards = DependentGuards(of: Set(changed.keys), in: after)
-    let skipped = before.leftOutScopes.filter { guards.phases.contains($0.path) }
-    let open = skipped.isEmpty ? [] : skipped.subtracting(settledSkips)
-    return (guards.steps.map(oldName(of:)), open.sorted { "\($0)" < "\($1)" })
-  }
-
   package func isLocal(_ step: StepPath) -> Bool { after.index.step(step)?.group == nil }
 
   func gainsHosts(_ group: GroupID) -> Bool {
@@ -205,11 +190,7 @@ package struct AdoptedEdit {
         return true
       }
       // An action that has used a value is rolled back with it.
-      if step.askedValue != nil, case let readers = AnswerReaders(of: id, in: state),
-        readers.hasActed, !readers.hasCondition
-      {
-        return false
-      }
+      if step.askedValue != nil, hasActed(onAnswerTo: id, in: state) { return false }
       let old = TaskID(oldName(of: id.step), on: id.target, batch: id.batch)
       return before.wholeQuestion(old) != state.wholeQuestion(id)
         && guarded(changing).contains { step in
@@ -218,6 +199,13 @@ package struct AdoptedEdit {
           } ?? true
         }
     }.map(\.id)
+  }
+
+  private func hasActed(onAnswerTo question: TaskID, in state: RunState) -> Bool {
+    let readers = state.index.nodes.filter { state.writers(readBy: $0).contains(question.step) }
+    return state.tasks(inBatch: question.batch).contains { id in
+      state.tasks[id]?.isTouched == true && readers.contains { $0.name == id.step }
+    }
   }
 
   /// Whether an existing step, by its new path, may now run on hosts that it could not select before.

@@ -1,5 +1,5 @@
 /// Translates identifiers to the step names of an adopted runbook.
-package struct StepRenaming {
+package struct StepRenaming: Sendable {
   /// Old path to new path.
   let names: [StepPath: StepPath]
 

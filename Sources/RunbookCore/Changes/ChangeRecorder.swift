@@ -126,8 +126,9 @@ extension ChangeRecorder {
   )] {
     let open = state.tasks { task in
       (task.isTouched || state.mayBeActing(task) || task.hasSucceeded)
-        // Earlier changes, or the `apply` of its phase, may be still to come.
+        // Earlier changes, or the `apply` of its phase, may be still to come. A temporary change may be made again.
         && (!task.isUndoneWell || !task.changeLog.earlier.isEmpty
+          || state.index.part(of: task.id.step) { $0.isUndoneAtEnd } == true
           || !state.applies(after: task.id).isEmpty)
         && task.changeLog.pinned == nil && isMeant(task.id)
     }

@@ -22,11 +22,10 @@ struct FileReaders {
     }
   }
 
-  /// What to override if the task runs again for that reason and fails. The run may itself have made one of its checks false.
+  /// What to override if a guard that had passed fails when it runs again after an edit. The run may itself have made it false.
   func recheck(of id: TaskID) -> MissedStep? {
     guard !state.proposalEdits.isEmpty, state.tasks[id]?.attemptsBeforeRerun ?? 0 > 0,
-      state.index.step(id.step)?.mayCheckFiles == true,
-      hasFileChanged(since: 0)
+      let step = state.index.step(id.step), step.isReadOnlyGuard, step.outputs.isEmpty
     else { return nil }
     return MissedStep(
       path: id.step, safeguard: .skippedGuard, correction: state.proposalEdits.count,
@@ -40,14 +39,14 @@ struct FileReaders {
   }
 
   /// The files that a named approver has seen, and that no action on this machine names.
-  func approvedFilesOfNoLocalAction(among paths: some Sequence<String>) -> Set<String> {
+  func approvedFilesOfNoLocalAction(among paths: some Sequence<String>) -> [String] {
     guard
       state.tasks.values.contains(where: {
         $0.confirmedBy != nil && state.index.step($0.id.step)?.answerers != nil
       })
     else { return [] }
     let actions = Set(state.attempts.values.map(\.task)).filter(state.actsOnThisMachine)
-    return Set(paths.filter { path in !actions.contains { names(path, in: $0) } })
+    return paths.filter { path in !actions.contains { names(path, in: $0) } }.sorted()
   }
 
   private func hasFileChanged(since edits: Int) -> Bool {

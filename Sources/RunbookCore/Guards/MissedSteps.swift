@@ -1,12 +1,19 @@
 /// A step that ran nowhere, and that a later change may depend on.
-struct MissedStep: Codable, Hashable, Sendable {
-  var path: StepPath
+package struct MissedStep: Codable, Hashable, Sendable {
+  package var path: StepPath
   /// `missedStep` if its hosts are lost or have failed, `skippedGuard` if `--limit` or a correction has got around it.
-  var safeguard: Safeguard
+  package var safeguard: Safeguard
   /// That correction, as a count of edits.
-  var correction: Int?
-  /// The attempt with which a guard has failed when it ran again for a changed file.
-  var recheck: AttemptKey?
+  package var correction: Int?
+  /// The attempt with which a guard has failed when it ran again after an edit.
+  package var recheck: AttemptKey?
+
+  package init(
+    path: StepPath, safeguard: Safeguard, correction: Int? = nil, recheck: AttemptKey? = nil
+  ) {
+    (self.path, self.safeguard) = (path, safeguard)
+    (self.correction, self.recheck) = (correction, recheck)
+  }
 }
 
 /// A change does not start after a missed step, until an operator overrides that by name.
@@ -43,7 +50,7 @@ extension RunState {
   var missedStepsShown: Set<MissedStep> {
     let failed: [TaskState] = tasks.values.filter(\.hasFailed)
     guard
-      lastCorrection > 0 || hasLostHosts || binding.isNarrowed
+      !proposalEdits.isEmpty || hasLostHosts || binding.isNarrowed
         || failed.contains(where: \.hasFailedToStart)
     else { return [] }
     return Set(
@@ -56,7 +63,7 @@ extension RunState {
   /// the limit turns out to skip, but none that an adoption adds.
   func stepsWaived(by safeguard: Safeguard) -> [MissedStep] {
     guard safeguard == .skippedGuard, steps.isEmpty else {
-      return missedStepsShown.filter { $0.safeguard == safeguard }
+      return missedStepsShown.filter { $0.safeguard == safeguard }.sorted { $0.path < $1.path }
     }
     return index.steps.map { MissedStep(path: $0.path, safeguard: safeguard) }
   }
@@ -83,7 +90,7 @@ extension RunState {
 
   private func obstacles(to id: TaskID) -> [MissedStep] {
     (tasks[id]?.hasFailedToStart == true ? missedSteps(before: id) : [])
-      + (DueQuestions(before: id, in: self)?.bypassed ?? [])
+      + (NamedApprovals(before: id, in: self)?.bypassed ?? [])
       + [FileReaders(self).recheck(of: id)].compactMap(\.self)
   }
 

@@ -19,6 +19,8 @@ package struct CorrectionLedger: Codable, Sendable {
   package private(set) var outdatedDecisions: Set<Instance> = []
   /// Those of the tasks that were in flight. What they bring back predates the correction too.
   private var overtaken: Set<TaskID> = []
+  /// The reads and guards that are underway with what a correction has replaced.
+  private(set) var toRepeat: Set<TaskID> = []
   /// Whether the run has ever kept a result. Until then no rollback can mix versions.
   private(set) var hasKept: Bool = false
   /// What edits have changed beside kept results: the steps whose rollback, and the words of `ShellDefinitions`.
@@ -41,6 +43,9 @@ package struct CorrectionLedger: Codable, Sendable {
       (self.rewind, pendingAdoption) = (rewind, rewind.adoption)
       self.rewind?.adoption = nil
       if let adoption = rewind.adoption { sources = Mark.of(sources: adoption.sources) }
+    case .rewindEnded: rewind = nil
+    case .resultsKept: hasKept = true
+    case .taskReopened(let id, _): if !toRepeat.isEmpty { toRepeat.remove(id) }
     case .originalKept(let mark, _): editPassedOver = mark
     case .rollbackStarted(Instance("")): (rewind, pendingAdoption) = (nil, nil)
     case .rollbackStarted(let scope):
@@ -49,7 +54,9 @@ package struct CorrectionLedger: Codable, Sendable {
         outdatedTasks.contains(where: { index.encloses(scope, $0.instance) })
       else { break }
       outdatedDecisions.insert(scope)
-    case .attemptStarted(let id, _): if !overtaken.isEmpty { overtaken.remove(id) }
+    case .attemptStarted(let id, _):
+      if !overtaken.isEmpty { overtaken.remove(id) }
+      if !toRepeat.isEmpty { toRepeat.remove(id) }
     case .adopted(let adoption):
       (pendingAdoption, sources) = (nil, Mark.of(sources: adoption.sources))
     case .checksRetried(let id, _): unproven.remove(id)
@@ -62,7 +69,30 @@ package struct CorrectionLedger: Codable, Sendable {
     }
   }
 
-  mutating func noteMixedRollback(of id: TaskID) { mixed.insert(id) }
+  mutating func apply(_ adjustment: Adjustment) {
+    switch adjustment {
+    case .tasks(.keep, let ids):
+      outdatedTasks.formUnion(ids)
+      hasKept = true
+    case .tasks(.repeatLater, let ids): toRepeat.formUnion(ids)
+    case .tasks(.recheck, let ids): unproven.formUnion(ids)
+    case .tasks(.rewrite, let ids): rewritten.formUnion(ids)
+    case .tasks(.mix, let ids): mixed.formUnion(ids)
+    case .places(.keep, let places): outdatedDecisions.formUnion(places)
+    case .places(.forget, let places): outdatedDecisions.subtract(places)
+    case .remainder(let ids, let reason): note(ids.map { Remainder(task: $0, cause: .beforeRewind(reason)) })
+    case .edited(let rollbacks, let definitions):
+      editedRollbacks.formUnion(rollbacks)
+      editedDefinitions.formUnion(definitions)
+    default: break
+    }
+  }
+
+  mutating func noteOvertaken(_ ids: [TaskID]) { overtaken.formUnion(ids) }
+
+  private mutating func note(_ left: [Remainder]) {
+    remainders += left.filter { !remainders.contains($0) }
+  }
 
   /// The task has ended without an action.
   mutating func noteReading(by id: TaskID) { if !overtaken.contains(id) { update(id) } }
@@ -72,23 +102,9 @@ package struct CorrectionLedger: Codable, Sendable {
     if !outdatedTasks.isEmpty { outdatedTasks.remove(id) }
   }
 
-  /// Notes the decisions of a stretch, and its tasks whose result or effect stands or is on its way.
-  func keeping(_ stretch: Stretch, of state: RunState) -> CorrectionLedger {
-    let tasks = stretch.tasks(in: state).filter { task in
-      guard let step = state.index.step(task.id.step), !task.isUndoneWell else { return false }
-      return task.phase == .inFlight || step.changesHost && task.isTouched
-        || task.hasSucceeded && step.rollbackBlock == nil
-    }
-    var ledger = self
-    ledger.hasKept = true
-    ledger.outdatedTasks.formUnion(tasks.map(\.id))
-    ledger.overtaken.formUnion(tasks.filter { $0.phase == .inFlight }.map(\.id))
-    ledger.outdatedDecisions.formUnion(stretch.decisions(in: state))
-    return ledger
-  }
-
-  /// Called before the state takes the adoption.
-  func notingRewritten(by adoption: Adoption, in state: RunState) -> CorrectionLedger {
+  /// What an adoption changes about the rollbacks of work that stays, by the new names.
+  func edits(by adoption: Adoption, in state: RunState) -> [Adjustment] {
+    let renaming = StepRenaming(names: adoption.renamed)
     let (next, final) = (PlanIndex(adoption.plan), PlanIndex((pendingAdoption ?? adoption).plan))
     func shell(_ step: Step, _ plan: Plan) -> String { plan.environments[step.environment].shell }
     let steps = state.index.steps.filter { old in
@@ -99,33 +115,32 @@ package struct CorrectionLedger: Codable, Sendable {
         || old.rollbackText != new.rollbackText
           && old.action?.source != final.step(path)?.action?.source
     }.map(\.path)
-    var ledger = self
+    var (rollbacks, definitions) = ([StepPath](), [String]())
     var compared: Set<[Int]> = []
     for old in state.index.steps where !outdatedTasks.isEmpty {
       guard let new = next.step(adoption.renamed[old.path] ?? old.path) else { continue }
-      if old.rollbackText != new.rollbackText { ledger.editedRollbacks.insert(old.path) }
+      if old.rollbackText != new.rollbackText { rollbacks.append(new.path) }
       let was = state.plan.environments[old.environment]
       let now = adoption.plan.environments[new.environment]
       if compared.insert([old.environment, new.environment]).inserted, was.shell != now.shell {
-        ledger.editedDefinitions.formUnion(
-          ShellDefinitions(was).words(editedIn: ShellDefinitions(now)))
+        definitions += ShellDefinitions(was).words(editedIn: ShellDefinitions(now))
       }
     }
-    ledger.rewritten.formUnion(
-      state.tasks { steps.contains($0.id.step) && $0.isTouched && !$0.isUndoneWell }.map(\.id))
-    return ledger
+    let changes = state.tasks { steps.contains($0.id.step) && $0.isTouched && !$0.isUndoneWell }
+    return [
+      .tasks(.rewrite, changes.map { renaming($0.id) }),
+      .edited(rollbacks: rollbacks, definitions: definitions.withoutRepeats),
+    ]
   }
 
-  mutating func forget(_ past: Forgetting) {
-    formerSites.merge(past.sites) { $1 }
-    rewritten.subtract(past.attempts.keys)
-    unproven = unproven.subtracting(past.attempts.keys).union(past.unproven)
-    outdatedTasks = outdatedTasks.subtracting(past.attempts.keys).union(past.kept)
-    outdatedDecisions.subtract(past.places)
-    hasKept = hasKept || !past.kept.isEmpty
-    earlierAttempts.merge(past.attempts.filter { $0.value > 0 }, uniquingKeysWith: +)
-    remainders = (remainders + past.remainders).withoutRepeats
-    rewind = nil
+  mutating func forget(_ task: TaskState, at site: Target) {
+    for key in task.attempts { formerSites[key] = site }
+    if !task.attempts.isEmpty { earlierAttempts[task.id, default: 0] += task.attempts.count }
+    note(task.changeLog.remainders.map { Remainder(task: task.id, cause: $0) })
+    rewritten.remove(task.id)
+    unproven.remove(task.id)
+    outdatedTasks.remove(task.id)
+    toRepeat.remove(task.id)
   }
 
   mutating func rename(_ new: StepRenaming) {
@@ -133,6 +148,7 @@ package struct CorrectionLedger: Codable, Sendable {
     rewritten = Set(rewritten.map { new($0) })
     unproven = Set(unproven.map { new($0) })
     overtaken = Set(overtaken.map { new($0) })
+    toRepeat = Set(toRepeat.map { new($0) })
     mixed = Set(mixed.map { new($0) })
     editedRollbacks = Set(editedRollbacks.map { new($0) })
     outdatedDecisions = Set(outdatedDecisions.map { Instance(new($0.path), batch: $0.batch) })

@@ -35,6 +35,8 @@ package struct CorrectionOffer: Sendable {
     /// From the first place that differs: the steps whose results stay, and the guards that are not passed again.
     package var stays: [StepPath] = []
     package var guardsPassed: [StepPath] = []
+    /// The finished reads, guards and questions that are done again.
+    package var repeated: [StepPath] = []
     /// Nothing that is finished differs.
     package var isExact: Bool = false
 

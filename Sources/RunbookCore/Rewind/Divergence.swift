@@ -3,9 +3,12 @@
 /// It does not ask what else depends on them: everything later might, if only through the hosts. A step's timeout and
 /// retries do not count, since they have no part in its result. Nor does its rollback, unless that has run at the end of
 /// its block.
-package struct Divergence {
+package struct Divergence: Sendable {
   /// By their present names.
   package private(set) var places: Set<Instance> = []
+
+  /// Those that differ by themselves, and not by their order or their loop.
+  package private(set) var editedPlaces: Set<Instance> = []
 
   /// The finished guards and changes that rest on a column which the inventory has changed. No other difference
   /// shows them.
@@ -22,7 +25,9 @@ package struct Divergence {
     let reached = Stretch.reached(in: state)
     for (name, instances) in Dictionary(grouping: reached, by: \.path) {
       guard let node = state.index.node(named: name).map({ state.index[$0] }) else { continue }
-      places.formUnion(differing(instances, of: node))
+      let different = differing(instances, of: node)
+      places.formUnion(different)
+      if node.loop == nil { editedPlaces.formUnion(different) }
     }
     places.formUnion(outOfOrder(among: reached))
     places.formUnion(state.rollbacks.keys.filter { !$0.path.isEmpty && hasOtherSteps($0.path) })

@@ -68,10 +68,10 @@ package struct RewindPlan: Sendable {
     }
     let blocks = Set(tasks.filter(\.isTouched).compactMap { index.rollbackBlock(of: $0.id) })
     // A host has one value for all batches. If a later batch has replaced it, this one must read it again.
-    let slots = Set(tasks.flatMap { Forgetting.slots(of: $0.id, in: state) })
+    let slots = Set(tasks.flatMap { state.slots(writtenBy: $0.id) })
     let overwritten = state.tasks.keys.filter { id in
       !id.batch.isEmpty && stretch.starts.contains { $0.batch.starts(with: id.batch) }
-        && !slots.isDisjoint(with: Forgetting.slots(of: id, in: state))
+        && !slots.isDisjoint(with: state.slots(writtenBy: id))
     }.map(\.instance)
     // Undoing one of a phase's files would apply it beside the others, as an old key beside a new certificate.
     let phases = tasks.filter { $0.isTouched && !$0.isUndoneWell }.flatMap {

@@ -70,18 +70,24 @@ extension Stretch {
     }
   }
 
+  /// Marks its decisions, and its tasks whose result or effect stands or is on its way, as older than a correction.
+  func kept(in state: RunState) -> [Adjustment] {
+    let standing: [TaskState] = tasks(in: state).filter { task in
+      guard let step = index.step(task.id.step), !task.isUndoneWell else { return false }
+      return task.phase == .inFlight || step.changesHost && task.isTouched
+        || task.hasSucceeded && step.rollbackBlock == nil
+    }
+    return [.tasks(.keep, standing.map(\.id)), .places(.keep, decisions(in: state).inFixedOrder)]
+  }
+
   /// What the run has decided without leaving a result: conditions, alternatives that it gave up, and the iterations
   /// of loops that are empty or differ themselves.
-  func decisions(in state: RunState) -> Set<Instance> {
+  private func decisions(in state: RunState) -> Set<Instance> {
     let given = state.rollbacks.keys.filter {
       index.node(named: $0.path).map(index.isAlternative) == true
     }
     let loops = state.iterations.filter { $0.value.isEmpty || starts.contains($0.key) }.keys
-    return skips(in: state).union(state.enteredScopes.union(given).union(loops).filter(contains))
-  }
-
-  /// The steps and phases that the run has skipped.
-  func skips(in state: RunState) -> Set<Instance> {
-    state.leftOutScopes.union(state.steps.filter(\.value.isLeftOut).keys).filter(contains)
+    let skips = state.leftOutScopes.union(state.steps.filter(\.value.isLeftOut).keys)
+    return skips.union(state.enteredScopes).union(given).union(loops).filter(contains)
   }
 }

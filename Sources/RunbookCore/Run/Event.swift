@@ -82,6 +82,8 @@ package enum Event: Hashable, Sendable {
   indirect case rewindStarted(Rewind)
   /// Everything from the rewind's places on is undone, and the run forgets it.
   case rewindEnded
+  /// The run goes back without undoing anything, to do these steps and some conditions again. See `Keeping`.
+  case wentBack(repeating: [StepPath])
   /// The results from these places on predate a correction, and stay. Further uploads of `files` take their new content.
   case resultsKept(from: [Instance], files: [String] = [])
 
@@ -438,9 +440,12 @@ package enum DoubtDecision: String, Codable, Hashable, Sendable {
 package struct Fact: Hashable, Sendable {
   package var time: Timestamp
   package var event: Event
+  /// What was decided together with the event. Nil if there was nothing to decide, or if a release before 2.0 wrote it.
+  package var adjustments: [Adjustment]?
 
-  package init(time: Timestamp, event: Event) {
+  package init(time: Timestamp, event: Event, adjustments: [Adjustment]? = nil) {
     self.time = time
     self.event = event
+    self.adjustments = adjustments
   }
 }

@@ -8,11 +8,18 @@ extension RunState {
   /// host failed in it, or its rollback has stopped.
   package var owedAtEnd: [TaskID] {
     if index.nodes.allSatisfy(\.undoneAtEnd.isEmpty) { return [] }
-    return tasks.values.filter { task in
-      guard let step = index.step(task.id.step), step.isUndoneAtEnd ?? false else { return false }
-      return task.undo == .none && !isLeftBehind(task.id)
-        && task.needsRollback(of: step)
-    }.map(\.id).sorted { $0.description < $1.description }
+    return tasks.values.filter(isOwedAtEnd).map(\.id).sorted { $0.description < $1.description }
+  }
+
+  /// One that a block would never take back, if it were skipped now that it is decided again.
+  func temporaryChange(inEffectIn block: Instance) -> TaskID? {
+    guard index.hasTemporaryChanges, let node = index.node(named: block.path) else { return nil }
+    return tasks(in: node, block).first { tasks[$0].map(isOwedAtEnd) == true }
+  }
+
+  private func isOwedAtEnd(_ task: TaskState) -> Bool {
+    guard let step = index.step(task.id.step), step.isUndoneAtEnd ?? false else { return false }
+    return task.undo == .none && !isLeftBehind(task.id) && task.needsRollback(of: step)
   }
 
   /// Tasks whose `apply` (of a phase or a step) has not succeeded since a file action ran. Only the hosts

@@ -32,6 +32,7 @@ package struct RunState: Sendable {
 
   package mutating func apply(_ fact: Fact) {
     let time = fact.time
+    let adjustments = fact.adjustments ?? oldAdjustments(for: fact.event)
     parts.timeline.apply(fact, isBusy: !parts.attemptLedger.inFlight.isEmpty)
     switch fact.event {
     case .runStarted(let description):
@@ -80,12 +81,13 @@ package struct RunState: Sendable {
       for event in meaning { apply(Fact(time: time, event: event)) }
     case .stepsWaived(let steps, _):
       parts.hostLedger.waive(steps.map { MissedStep(path: $0, safeguard: .missedStep) })
-    case .overridden(let safeguard, _):
-      parts.hostLedger.waive(stepsWaived(by: safeguard))
+    case .overridden:
+      adjust(adjustments, at: time)
       parts.owner.apply(fact)
     case .filesRead(let checksums, let reading):
       let isBuilding = isActingOnThisMachine
-      let doubted = parts.proposalLedger.wasUnwatched ? FileReaders(self).approvedFilesOfNoLocalAction(among: checksums.keys) : []
+      var doubted: Set<String> = []
+      for case .foreignFiles(let paths) in adjustments { doubted.formUnion(paths) }
       let changed = parts.proposalLedger.read(checksums, reading, isBuilding: isBuilding, doubted: doubted)
       parts.owner.foundChanged(changed)
       parts.owner.apply(fact)
@@ -120,7 +122,7 @@ package struct RunState: Sendable {
           parts.taskLedger.update(id) { $0.changeLog.sharesOutputs = true }
         }
       }
-      if attempt.purpose == .rollback, MixedRollback(of: id, in: self) != nil { parts.corrections.noteMixedRollback(of: id) }
+      adjust(adjustments, at: time)
       let site = site(of: id)
       if site != id.target { parts.hostLedger.pin(site, of: id.step) }
       if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer == nil {
@@ -180,10 +182,6 @@ package struct RunState: Sendable {
       retireAttempts(of: id)
       if tasks[id]?.isTouched != true { parts.corrections.noteReading(by: id) }
       if outcome == .abandoned { loseOutputs(of: id) }
-      if datesWork, tasks[id]?.confirmedBy == nil {
-        let edits = proposalEdits.count
-        parts.taskLedger.update(id) { $0.knownEdits = $0.attemptsInSeries > 0 ? $0.editsAtStart : edits }
-      }
       // An upload to this machine counts only now: it has read its own file when it started.
       if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer != nil {
         parts.proposalLedger.noteLocalAction()
@@ -214,21 +212,25 @@ package struct RunState: Sendable {
     case .confirmed(let id, let by, _):
       approve(id, by: by, fact)
     case .answered(let id, let name, let value, let by):
-      let answer = slot(of: name, by: id)
-      if let old = tasks[id]?.earlierOutputs[answer], old != value { parts.outputLedger.noteNewAnswer() }
-      parts.outputLedger.set(answer, to: value)
+      pinChanges(before: name, of: id, becomes: value)
+      adjust(adjustments, at: time)
+      parts.outputLedger.set(slot(of: name, by: id), to: value)
       parts.taskLedger.update(id) { $0.outputsSet = [name] }
       approve(id, by: by, fact)
     case .rediscovered(let id, let name, let value): rediscover(slot(of: name, by: id), as: value)
-    case .scopeReopened(let scope): reopen(ScopeReopening(scope, in: self))
+    case .scopeReopened, .wentBack:
+      adjust(adjustments, at: time)
+      askAgain()
     case .rewindStarted(let rewind):
       let stretch = Stretch(from: rewind.places, in: index)
       parts.owner.dropRechecks(of: owner.toRecheck.filter { stretch.contains($0.instance) })
-    case .rewindEnded: if let rewind = corrections.rewind { forget(Forgetting(rewind, in: self)) }
-    case .resultsKept(let places, let corrected):
-      parts.scopeLedger.forget([], files: files.keys.filter { corrected.contains($0.path) })
-      let stretch = Stretch(from: places, in: index)
-      parts.corrections = corrections.keeping(stretch, of: self)
+    case .rewindEnded:
+      parts.taskLedger.endReinstatement()
+      adjust(adjustments, at: time)
+      askAgain()
+    case .resultsKept(_, let corrected):
+      parts.scopeLedger.forget(files: files.keys.filter { corrected.contains($0.path) })
+      adjust(adjustments, at: time)
       // Steps that the correction opens before them may set outputs that they have read.
       pin(ChangeRecorder.unpinned(in: self) { index.step($0.step)?.keepsRecords == true && corrections.outdatedTasks.contains($0) })
     case .taskReinstated(let id): parts.taskLedger.reinstate(id)
@@ -246,36 +248,30 @@ package struct RunState: Sendable {
       parts.taskLedger.update(id) {
         $0.settle(decision, by: by, action: action, of: step, at: time)
       }
-    case .taskReopened(let id, _): reopen(id)
+    case .taskReopened(let id, _): parts.taskLedger.reopen(id, in: index)
     case .approvalLapsed(let id):
-      reopen(id)
+      parts.taskLedger.reopen(id, in: index)
       parts.taskLedger.update(id) { $0.hasLapsed = true }
     case .adopted(let adoption):
-      parts.proposalLedger.adopt(adoption, after: plan, binding)
-      parts.corrections = corrections.notingRewritten(by: adoption, in: self)
-      adopt(adoption, at: time)
+      let before = self
+      switchPlan(to: adoption)
+      adjust(adjustments, at: time)
+      pin(ChangeRecorder.outdated(in: before, by: self, StepRenaming(names: adoption.renamed)))
+      askAgain()
     }
     if !owner.refreshed.isEmpty, fact.event.outdatesFreshOutputs { parts.owner.forgetRefreshed() }
     // Last, because `takeOver` reads the outcome that a new owner clears.
-    if datesWork { parts.proposalLedger.date(fact.event) }
     parts.lifecycle.apply(fact)
     parts.corrections.apply(fact.event, in: index)
     cache.invalidate(after: fact.event, in: index, isReinstating: !reinstated.isEmpty)
+    if !adjustments.isEmpty { cache.discard() }
   }
-
-  /// Only `Corrections` needs to know which edits a result or a decision has seen.
-  private var datesWork: Bool { !proposalEdits.isEmpty && !index.namedQuestions.isEmpty }
 
   private mutating func approve(_ id: TaskID, by person: String, _ fact: Fact) {
     let (shown, edits) = (shownValues(of: id), proposalEdits.count)
     parts.taskLedger.update(id) { ($0.confirmedBy, $0.approvedValues, $0.knownEdits) = (person, shown, edits) }
     parts.owner.addRechecks(of: lastingDiscoveries())
     parts.owner.apply(fact)
-  }
-
-  private mutating func reopen(_ id: TaskID) {
-    if tasks[id]?.outcome == .done, index.step(id.step)?.askedValue != nil { keepValues(beforeAnswerTo: id) }
-    parts.taskLedger.reopen(id, in: index)
   }
 
   private mutating func retireAttempts(of id: TaskID) {
@@ -293,7 +289,12 @@ package struct RunState: Sendable {
     else { return }
     let hasChange = task.isTouched || step.canBeUndone && !step.changesHost
     let records = hasChange ? ChangeRecorder(step, in: self).records(of: task) : []
-    parts.taskLedger.update(id) { $0.changeLog.close(records) }
+    // A rollback makes a temporary change again with the values that it had.
+    let earlier = reinstated.contains(id) ? task.changeLog.pinned : nil
+    parts.taskLedger.update(id) {
+      $0.changeLog.close(records)
+      $0.changeLog.pinned = earlier
+    }
   }
 
   /// The outputs of a place are about to change, although later steps may have acted on them.
@@ -345,37 +346,69 @@ package struct RunState: Sendable {
     parts.owner.addRechecks(of: lastingDiscoveries())
   }
 
-  private mutating func reopen(_ reopening: ScopeReopening) {
-    // A rollback that has stopped at a point of no return has left changes, which keep what they had read.
-    let readers = reopening.tasks.filter { index.step($0.step)?.outputs.isEmpty == false }
-    for place in Set(readers.map(\.instance)).intersection(reopening.decisions) { pinChanges(after: place) }
-    parts.scopeLedger.reopen(reopening)
-    for id in reopening.tasks { parts.taskLedger.reopen(id, in: index) }
-    let reset = reopening.tasks.filter { reopening.decisions.contains($0.instance) }
-    for id in reset {
-      for output in index.step(id.step)?.outputs ?? [] {
-        parts.outputLedger.forget(slot(of: output.name, by: id))
-      }
-    }
-    // A question must not be open before the run has reached it again.
-    parts.taskLedger.remove(Set(reset.filter { tasks[$0]?.attempts.isEmpty == true }))
-    forgetGroups(foundBy: Set(reopening.tasks.map(\.step)))
-    askAgain()
+  private mutating func adjust(_ adjustments: [Adjustment], at time: Timestamp) {
+    for adjustment in adjustments { adjust(adjustment, at: time) }
   }
 
-  private mutating func forget(_ past: Forgetting) {
-    for id in past.unproven { parts.taskLedger.reopen(id, in: index) }
-    let dropped = Set(past.attempts.keys)
-    let steps = Set(dropped.map(\.step))
-    parts.outputLedger.forget(past.slots, keeping: past.earlierWriters.flatMap { Forgetting.slots(of: $0, in: self) })
+  mutating func adjust(_ adjustment: Adjustment, at time: Timestamp) {
+    switch adjustment {
+    case .tasks(let change, let ids): adjust(ids, change, at: time)
+    case .places(.forget, let places): parts.scopeLedger.forget(decisions: places)
+    case .places(.forgetRollback, let places): parts.scopeLedger.forget(rollbacks: places)
+    case .places(.forgetGroup, let groups): parts.scopeLedger.forget(groups: groups)
+    case .batches(let loop, let batches): parts.scopeLedger.append(batches: batches, to: loop)
+    case .waive(let steps): parts.hostLedger.waive(steps)
+    case .places(.keep, _), .remainder, .foreignFiles, .edited: break
+    }
+    parts.corrections.apply(adjustment)
+  }
+
+  private mutating func adjust(_ ids: [TaskID], _ change: Adjustment.OfTasks, at time: Timestamp) {
+    switch change {
+    case .reopen:
+      for id in ids { parts.taskLedger.reopen(id, in: index) }
+      forgetGroups(foundBy: Set(ids.map(\.step)))
+    case .drop: drop(ids)
+    case .clearOutputs:
+      pinChanges(afterOutputsOf: ids)
+      for slot in ids.flatMap(slots(writtenBy:)) { parts.outputLedger.forget(slot) }
+    case .remove: parts.taskLedger.remove(Set(ids))
+    case .abandon: for id in ids { parts.taskLedger.end(id, .abandoned, isCancelled: false, at: time) }
+    case .join:
+      for id in ids {
+        parts.scopeLedger.add(id.target, to: id.instance, at: time)
+        parts.taskLedger.add(id.instance, hosts: [id.target])
+      }
+    case .voidAnswer: for id in ids { parts.taskLedger.update(id) { $0.confirmedBy = nil } }
+    case .remake: for id in ids { parts.taskLedger.update(id) { $0.reopen() } }
+    case .keep: parts.corrections.noteOvertaken(ids.filter { tasks[$0]?.phase == .inFlight })
+    case .repeatLater, .recheck, .rewrite, .mix: break
+    }
+  }
+
+  /// Forgets the tasks and their outputs. Readers outside a batch then see the latest of the values that are left.
+  private mutating func drop(_ ids: [TaskID]) {
+    pinChanges(afterOutputsOf: ids)
+    let (dropped, steps) = (Set(ids), Set(ids.map(\.step)))
+    let others = tasks { steps.contains($0.id.step) && !dropped.contains($0.id) }.sorted { $0.endOrder ?? .max < $1.endOrder ?? .max }
+    for task in ids.compactMap({ tasks[$0] }) {
+      let site = site(of: task.id)
+      parts.corrections.forget(task, at: site)
+    }
+    let (lost, kept) = (Set(ids.flatMap(slots(writtenBy:))), others.flatMap { slots(writtenBy: $0.id) })
+    parts.outputLedger.forget(lost, keeping: kept)
     parts.taskLedger.remove(dropped)
-    parts.taskLedger.endReinstatement(missed: past.missedChanges)
-    parts.scopeLedger.forget(past.places, files: files.keys.filter { steps.contains($0.step) && !isBound($0) })
+    parts.scopeLedger.forget(files: files.keys.filter { steps.contains($0.step) && !isBound($0) })
     parts.hostLedger.unpin(steps.subtracting(tasks.keys.map(\.step)))
     parts.owner.forgetDrift(of: dropped)
-    parts.corrections.forget(past)
+    parts.owner.dropRechecks(of: owner.toRecheck.filter(dropped.contains))
     forgetGroups(foundBy: steps)
-    askAgain()
+  }
+
+  /// The changes that stay keep what they have read of these tasks.
+  private mutating func pinChanges(afterOutputsOf ids: [TaskID]) {
+    let writers = Stretch(from: ids.filter { index.step($0.step)?.outputs.isEmpty == false }.map(\.instance), in: index)
+    for place in writers.starts { pinChanges(after: place) }
   }
 
   private mutating func forgetGroups(foundBy steps: Set<StepPath>) {
@@ -435,6 +468,14 @@ package struct RunState: Sendable {
     return state
   }
 
+  /// The state with the values that a temporary change first had, if a rollback is making it again and they have changed.
+  package func asSeen(byReinstated id: TaskID) -> RunState? {
+    guard reinstated.contains(id), undoing == nil, let record = tasks[id]?.changeLog.pinned else { return nil }
+    var state = self
+    state.parts.undoing = record
+    return state
+  }
+
   /// The state with the values that the task's last action got, from which that action's outputs are read.
   package func asSeen(byLastActionOf id: TaskID) -> RunState {
     var state = self
@@ -485,20 +526,23 @@ package struct RunState: Sendable {
     askAgain()
   }
 
+  /// The state with the new plan, before any `Reconciliation`.
+  func switched(to adoption: Adoption) -> RunState {
+    var state = self
+    state.switchPlan(to: adoption)
+    return state
+  }
+
   /// Switches to the new plan. The existing state is matched to it by name.
-  private mutating func adopt(_ adoption: Adoption, at time: Timestamp) {
+  private mutating func switchPlan(to adoption: Adoption) {
     let before = self
+    parts.proposalLedger.adopt(adoption, after: plan, binding)
     let new = StepRenaming(names: adoption.renamed)
     if let inventory = adoption.inventory { parts.description?.inventory = inventory }
     parts.description?.provenance = adoption.provenance
     (parts.plan, parts.binding, parts.index) = (adoption.plan, adoption.binding, PlanIndex(adoption.plan))
     parts.hostIndex = HostIndex(binding, locks: plan.locks)
     if !new.names.isEmpty { rename(new) }
-    for (old, task) in before.tasks where task.confirmedBy != nil && task.outcome == nil {
-      if !asksTheSame(new(old), as: old, in: before, byText: adoption.reconcilesHosts) {
-        parts.taskLedger.update(new(old)) { $0.confirmedBy = nil }
-      }
-    }
     // An answer names its check by position.
     for task in before.unfinishedTasks {
       guard case .polling = task.phase,
@@ -514,72 +558,8 @@ package struct RunState: Sendable {
       removing: edit.removedHosts, readdressed: edit.readdressedHosts, by: adoption.by,
       watermark: watermark)
     parts.hostLedger.remember(edit.removedRows)
-    let settled = adoption.reconcilesHosts ? edit.settledSkips : []
-    let skipped = steps.filter { settled.contains($0.key) }
-    parts.scopeLedger.reopen(adoption.opened)
+    parts.scopeLedger.forget(files: files.keys.filter { adoption.opened.contains($0.step) })
     for id in adoption.rerun { parts.taskLedger.reopen(id, in: index) }
-    let rerun = Set(adoption.rerun.map(\.step))
-    parts.scopeLedger.forget(
-      groups: foundGroups.keys.filter { !isStillFound($0.path, before.plan, rerun) })
-    parts.scopeLedger.forget(
-      leftOut: leftOutScopes.filter { !settled.contains($0) && !isStillLeftOut($0) })
-    for (step, known) in skipped { parts.scopeLedger.restore(step, as: known) }
-    if adoption.reconcilesHosts {
-      reconcileHosts(after: edit, at: time)
-      for id in askedAgain(since: before, new) { keepValues(beforeAnswerTo: id) }
-    }
-    pin(ChangeRecorder.outdated(in: before, by: self, new))
-    askAgain()
-  }
-
-  /// Started tasks keep the values that they saw, for their checks and rollbacks. So does the question, to tell
-  /// whether its next answer differs.
-  private mutating func keepValues(beforeAnswerTo question: TaskID) {
-    let writers = AnswerReaders(of: question, in: self).writers
-    let values = outputs.filter { writers.contains($0.key.step) }
-    parts.taskLedger.update(question) { $0.earlierOutputs = values.filter { $0.key.step == question.step } }
-    for (id, task) in tasks
-    where (task.phase != .toCome || task.isTouched) && index.follows(id.instance, question.instance) {
-      let seen = values.filter { id.batch.starts(with: $0.key.batch) }
-      parts.taskLedger.update(id) { $0.earlierOutputs.merge(seen) { first, _ in first } }
-    }
-  }
-
-  /// Gives added hosts the steps that have already started, and ends the tasks that no step has any more.
-  private mutating func reconcileHosts(after edit: AdoptedEdit, at time: Timestamp) {
-    parts.scopeLedger.forget(groups: foundGroups.keys.filter { edit.gainsHosts($0.path) })
-    // Outer loops first: their batches are the groups of the inner ones.
-    for loop in iterations.keys.sorted(by: { $0.batch.count < $1.batch.count }) {
-      parts.scopeLedger.append(batches: missingBatches(of: loop), to: loop)
-    }
-    for (step, var known) in steps where known.failure == nil {
-      let newcomers = edit.newcomers(to: step, in: self)
-      // The task of a host that an earlier edit added may have ended at the old `where`.
-      for id in newcomers.map({ TaskID(step.path, on: $0, batch: step.batch) })
-      where tasks[id]?.outcome == .satisfied && (tasks[id]?.attempts.isEmpty == true || !known.hosts.contains(id.target)) {
-        parts.taskLedger.reopen(id, in: index)
-      }
-      let joined = newcomers.filter { !known.hosts.contains($0) }
-      if joined.isEmpty { continue }
-      known.hosts += joined
-      (known.isLeftOut, known.startedAt) = (false, known.startedAt ?? time)
-      parts.scopeLedger.restore(step, as: known)
-      parts.taskLedger.add(step, hosts: joined)
-    }
-    for id in edit.outdatedConfirmations(in: self) { parts.taskLedger.reopen(id, in: index) }
-    var unused: Set<TaskID> = []
-    for (id, task) in tasks where !task.hasSucceeded && task.undo == .none && !isUndone(id) {
-      if steps[id.instance]?.hosts.contains(id.target) == true {
-        if task.outcome == .abandoned, !Participation(of: id, in: self).isGone { parts.taskLedger.reopen(id, in: index) }
-      } else if Participation(of: id.target, in: self).isLeftBehind
-        // A question outlives its host, but not its place.
-        ? edit.moves(id.step) && index.step(id.step)?.question != nil : Participation(of: id, in: self).isGone || edit.moves(id.step)
-      {
-        if task.attempts.isEmpty { unused.insert(id) }
-        parts.taskLedger.end(id, .abandoned, isCancelled: false, at: time)
-      }
-    }
-    parts.taskLedger.remove(unused)
   }
 
   private mutating func rename(_ new: StepRenaming) {
@@ -668,7 +648,7 @@ extension RunState {
   package var formerMembers: Dictionary<String, String>.Keys { storage.parts.hostLedger.removed.keys }
 
   package var proposalEdits: [ProposalEdit] { storage.parts.proposalLedger.edits }
-  func knownEdits(at place: Instance) -> Int { storage.parts.proposalLedger.decisions[place] ?? 0 }
+  var hasActedUnwatched: Bool { storage.parts.proposalLedger.wasUnwatched }
   package var proposedFiles: [String: String] { storage.parts.proposalLedger.files }
   var mayHaveBuiltFiles: Bool { storage.parts.proposalLedger.mayHaveBuilt }
   package var localActions: Int { storage.parts.proposalLedger.localActions }
@@ -702,7 +682,6 @@ extension RunState {
 
   package var outputs: [OutputSlot: Value] { storage.parts.outputLedger.values }
   package var secretWriters: [OutputSlot: TaskID] { storage.parts.outputLedger.secretWriters }
-  var outputsBeforeNewAnswer: [OutputSlot: Value] { storage.parts.outputLedger.beforeNewAnswer }
   var unknownOutputs: Set<OutputSlot> { storage.parts.outputLedger.unknown }
   package var changedDiscoveries: Set<StepPath> { storage.parts.outputLedger.changedDiscoveries }
 

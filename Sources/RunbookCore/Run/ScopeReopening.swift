@@ -39,6 +39,16 @@ struct ScopeReopening {
     decisions = state.enteredScopes.union(state.leftOutScopes).union(state.steps.keys)
       .union(state.iterations.keys).filter(isReset).subtracting(changed)
   }
+
+  func adjustments(in state: RunState) -> [Adjustment] {
+    let reset: [TaskID] = tasks.filter { decisions.contains($0.instance) }
+    return [
+      .tasks(.clearOutputs, reset), .places(.forgetRollback, rollbacks.inFixedOrder),
+      .places(.forget, decisions.inFixedOrder), .tasks(.reopen, tasks),
+      // A question must not be open before the run has reached it again.
+      .tasks(.remove, reset.filter { state.tasks[$0]?.attempts.isEmpty == true }),
+    ]
+  }
 }
 
 extension RunState {
@@ -83,14 +93,5 @@ extension RunState {
   /// The state with the edit that a rewind is for.
   package var corrected: RunState {
     assuming(corrections.pendingAdoption.map { [.adopted($0)] } ?? [])
-  }
-
-  /// The state as it would be after these events, which are not journaled.
-  package func assuming(_ events: [Event]) -> RunState {
-    var state = self
-    for event in events {
-      state.apply(Fact(time: lastEventAt ?? Timestamp(milliseconds: 0), event: event))
-    }
-    return state
   }
 }

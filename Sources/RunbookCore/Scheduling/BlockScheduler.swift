@@ -73,6 +73,11 @@ struct BlockScheduler {
       pass.record(.scopeEntered(instance))
       return nil
     case .success(false):
+      if let change = pass.state.temporaryChange(inEffectIn: instance) {
+        let reason = "`when \(when.text)` no longer holds, but `\(change.step)` is still in effect there"
+        pass.record(.stepFailed(instance, .notStarted(reason)))
+        return .failed
+      }
       pass.record(.scopeLeftOut(instance))
       return .ended
     case .failure(let reason):

@@ -1,5 +1,5 @@
 /// What the scheduler remembers between turns, so that it need not scan the whole run. All of it can be
-/// recomputed, and only `invalidate(after:in:)` discards it.
+/// recomputed, and only `RunState.apply` discards it.
 struct ScheduleCache: Sendable {
   /// The position of each sequence's first child that has not ended. It becomes `children.count + 1` once
   /// the sequence's `rollback at end` steps are undone. For a loop, its first iteration that has not ended.
@@ -27,6 +27,12 @@ struct ScheduleCache: Sendable {
   /// The groups of tasks that each rollback in progress has left, in order.
   var undoQueues: [RollbackScheduler.Undoing: ArraySlice<[UndoTurn]>] = [:]
 
+  mutating func discard() {
+    let (silent, next) = (silentHosts, generation + 1)
+    self = ScheduleCache()
+    (silentHosts, generation) = (silent, next)
+  }
+
   /// - Parameter isReinstating: a rollback holds temporary changes, whose progress does not affect its order.
   mutating func invalidate(after event: Event, in index: PlanIndex, isReinstating: Bool) {
     if !event.keepsUndoOrder, !isReinstating { undoQueues = [:] }
@@ -34,9 +40,7 @@ struct ScheduleCache: Sendable {
     switch event {
     case .ownerTook, .taskReopened, .conditionReopened, .scopeReopened, .rollbackSkipped, .adopted,
       .hostAbandoned, .approvalLapsed, .rewindStarted, .rewindEnded, .checksRetried:
-      let (silent, next) = (silentHosts, generation + 1)
-      self = ScheduleCache()
-      (silentHosts, generation) = (silent, next)
+      discard()
     case .scopeLeftOut(let scope):
       guard outages?.hasFailure(in: scope.batch) == true else { break }
       if index.node(named: scope.path).map(index.isAlternative) ?? true { outages = nil }

@@ -46,7 +46,7 @@ struct SchedulingPass {
   }
 
   mutating func record(_ event: Event) {
-    let fact = Fact(time: now, event: event)
+    let fact = state.deciding(event, at: now)
     facts.append(fact)
     state.apply(fact)
   }

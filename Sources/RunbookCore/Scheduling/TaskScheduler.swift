@@ -294,10 +294,10 @@ struct TaskScheduler {
     return .active
   }
 
-  /// A read-only task starts again if its result, good or bad, is about an input that has been corrected since.
+  /// A read-only task starts again if its result, good or bad, is about what has been corrected since.
   private func repeatIfCorrected(_ id: TaskID, _ pass: inout SchedulingPass) -> Bool {
     guard !step.changesHost, !isUndoing, pass.state.tasks[id]?.phase != .toCome,
-      pass.values(of: id).restsOnCorrectedInput
+      pass.state.corrections.toRepeat.contains(id)
     else { return false }
     pass.reopen(id)
     return true
@@ -343,8 +343,7 @@ struct TaskScheduler {
     if step.question != nil, pass.state.tasks[id]?.confirmedBy == nil {
       return awaitAnswer(id, &pass)
     }
-    return pass.settle(pass.values(of: id).ofAnswer, of: id)
-      ?? pass.end(id, pass.state.tasks[id]?.acceptance ?? .done)
+    return pass.end(id, pass.state.tasks[id]?.acceptance ?? .done)
   }
 
   /// With a `timeout`, the owner stays until the answer or the deadline, so that the failure policy applies in time.

@@ -24,13 +24,6 @@ extension SchedulingPass {
         }
       }
       return progress.contains(.active) ? .active : .idle
-    case .stale(.unasked(let questions)):
-      for question in questions { record(.scopeReopened(question)) }
-      isAskingAgain = true
-      return .idle
-    case .stale(.work(let places)):
-      for place in places { record(.scopeReopened(place)) }
-      return nil
     case .lost(let outputs): return recover(outputs, forRollbackOf: id)
     }
   }

@@ -5,7 +5,7 @@ extension TaskValues {
     if state.reinstated.contains(id) { return .current }
     if let stale = fileChecks { return .stale(stale) }
     if let lapsed { return .stale(.proposal(lapsed)) }
-    if let due = DueQuestions(before: id, in: state)?.staleness { return .stale(due) }
+    if let due = NamedApprovals(before: id, in: state)?.staleness { return .stale(due) }
     let answered = questions(among: state.index.questionsWithNames).filter {
       $0.approvedValues != nil
     }

@@ -17,9 +17,7 @@ package struct TaskValues {
     if let failure = AbsentValues(state: state, id: id, isForecast: isForecast).failure(of: step) {
       return .absent(failure)
     }
-    if let reason = departure ?? (isForecast ? nil : retraction) {
-      return .stale(.decision(reason))
-    }
+    if let reason = departure { return .stale(.decision(reason)) }
     return asApproved
   }
 
@@ -41,20 +39,12 @@ package struct TaskValues {
 
   /// Whether an input was corrected after the task's last attempt had started. The next one has to wait its turn
   /// again, behind the guards that run again.
-  var predatesCorrection: Bool { !inputsCorrectedSinceStart.isEmpty }
-
-  /// Whether what that attempt has found rests on such an input.
-  var restsOnCorrectedInput: Bool {
-    predatesCorrection
-      && DependentGuards(of: Set(inputsCorrectedSinceStart), in: state).reaches(id.step)
-  }
-
-  private var inputsCorrectedSinceStart: [String] {
-    let edits = state.proposalEdits
-    if edits.isEmpty { return [] }
-    return edits.dropFirst(state.tasks[id]?.editsAtStart ?? 0).flatMap { edit -> [String] in
-      if case .inputs(let names, _) = edit { names } else { [] }
-    }
+  var predatesCorrection: Bool {
+    let edits: [ProposalEdit] = state.proposalEdits
+    return !edits.isEmpty
+      && edits.dropFirst(state.tasks[id]?.editsAtStart ?? 0).contains {
+        if case .inputs = $0 { true } else { false }
+      }
   }
 
   /// Whether an adoption has put the task's step into a phase whose `when` is false.

@@ -18,7 +18,7 @@ package enum ValueStatus: Hashable, Sendable {
   package enum Staleness: Hashable, Sendable {
     /// Only the reading itself, which can be repeated.
     case reading
-    /// The choice of the task's host, or a `when` around it. The text says which.
+    /// The choice of the task's host, or of a way without a question. The text says which.
     case decision(String)
     /// These answers. None if they are already being asked for again.
     case approval([TaskID])
@@ -26,10 +26,6 @@ package enum ValueStatus: Hashable, Sendable {
     case proposal([TaskID])
     /// The answers to these questions, which are open in an iteration that the scheduler has left.
     case unanswered([TaskID])
-    /// The decision to skip these questions.
-    case unasked([Instance])
-    /// The steps and scopes that have used an earlier answer.
-    case work([Instance])
   }
 }
 

@@ -76,16 +76,14 @@ package struct CorrectionReview: Sendable {
     offer.changedFiles = changedFiles
     offer.rewindWords =
       (edit == nil ? [] : ["--rewind"]) + (wish.target.map { ["--rewind-to", "\($0)"] } ?? [])
+    let uploads = changedFiles.flatMap(\.tasks)
     let review = (edit ?? state.corrections.pendingAdoption).map {
-      AdoptionReview(state, $0, rerun: wish.rerun, accepted: wish.accepted)
+      AdoptionReview(state, $0, rerun: wish.rerun, accepted: wish.accepted, uploads: uploads)
     }
     difference =
       review?.difference
       ?? PlanDifference(from: state.plan, state.binding, to: state.plan, state.binding)
-    let divergence = review.flatMap {
-      $0.difference.isEmpty ? nil : Divergence(of: state, from: $0.adoption, $0.difference)
-    }
-    let uploads = changedFiles.flatMap(\.tasks)
+    let divergence = review?.divergence
     choose(
       review, places: Set(uploads.map(\.instance)).union(divergence?.places ?? []),
       uploads: uploads,
@@ -182,12 +180,12 @@ extension AdoptionReview {
   /// - Parameter other: an earlier review of the same edit, whose comparison of the plans need not be repeated.
   init(
     _ state: RunState, _ edit: Adoption, rerun: [TaskName] = [], accepted: [TaskName] = [],
-    like other: AdoptionReview? = nil
+    uploads: [TaskID] = [], isRewound: Bool = false, like other: AdoptionReview? = nil
   ) {
     self.init(
       state, plan: edit.plan, binding: edit.binding, sources: edit.sources,
       inventory: edit.inventory,
-      rerun: rerun, accepted: accepted, like: other, by: edit.by)
+      rerun: rerun, accepted: accepted, uploads: uploads, isRewound: isRewound, like: other, by: edit.by)
     note(edit.provenance)
   }
 }

@@ -6,8 +6,8 @@ struct EndedTaskWishes {
   private(set) var rerun: [TaskID] = []
   /// Unfinished tasks whose action or rollback starts again, whatever has become of it.
   private(set) var restarted: [TaskID] = []
-  /// The reads and questions that use their outputs, and so run again too.
-  private(set) var readers: [TaskID] = []
+  /// What uses their outputs, and so is done again too. Nil if the review of an edit has seen to that.
+  private(set) var keeping: Keeping?
   /// Failed tasks that an operator has finished by hand. Only their checks run.
   private(set) var accepted: [TaskID] = []
 
@@ -54,12 +54,9 @@ struct EndedTaskWishes {
     let isAgreed =
       options.mayRepeatChanges || options.seen == mark || options.correction?.isEmpty == false
     if !changes.isEmpty, !isAgreed { throw .repeatsChanges(changes, mark: mark) }
-    let dependents = OutputReaders(of: rerun, in: state)
-    readers = dependents.tasks
-    if !options.overrides.contains(.skippedGuard),
-      let place = dependents.skips.filter({ !state.index.guards(in: $0).isEmpty }).map(\.path)
-        .min()
-    {
+    if rerun.isEmpty || options.review?.keeping != nil { return }
+    keeping = Keeping(rerun: rerun, in: state)
+    if !options.overrides.contains(.skippedGuard), let place = keeping?.bypassed.first?.path {
       throw .bypassesGuard(place, rerun: rerun[0].step)
     }
   }

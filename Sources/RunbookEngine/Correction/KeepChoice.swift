@@ -1,7 +1,7 @@
 import RunbookCore
 
-/// Keeping what is finished: every finished step that differs must be named, and so must every guard that a fresh run
-/// might meet and this one would not.
+/// Keeping what is finished: every change or read that differs and stays must be named, and so must every guard that a
+/// fresh run might meet and this one would not.
 struct KeepChoice {
   /// Where the results begin that are kept although they predate the correction.
   private(set) var outdated: [Instance] = []
@@ -24,7 +24,9 @@ struct KeepChoice {
     if state.rollbacks[Instance("")] == nil {
       outdated = Stretch(from: places.subtracting(pending), in: state.index).starts
     }
-    let needed = (others + Self.bypassedGuards(review, places, wish.rerun, state)).withoutRepeats
+    let bypassed = (review.keeping?.bypassed ?? []).map { TaskID($0.path, batch: $0.batch) }
+    let repeated = Set(review.keeping?.repeated ?? [])
+    let needed = (others.filter { !repeated.contains($0) } + bypassed).withoutRepeats
     let open = needed.filter { id in
       ((state.tasks.contains(id) ? wish.rerun : []) + wish.accepted).meaning([id], in: state)
         .isEmpty
@@ -48,11 +50,8 @@ struct KeepChoice {
     let gone = unnamed.filter(\.isGone).map(\.step)
     let others = unnamed.filter { !$0.isGone }.map(\.step)
     // A step that has gained an output can't be accepted.
-    var ways = [(again, stays + others + gone), (again + others, stays + gone)]
+    let ways = [(again, stays + others + gone), (again + others, stays + gone)]
     let stretch = Stretch(from: outdated, in: state.index)
-    if case let guards = guardsToRepeat(in: stretch, state), !guards.isEmpty {
-      ways.insert((again + guards, stays + others.filter { !guards.contains($0) } + gone), at: 0)
-    }
     for (rerun, accepted) in ways {
       let complete =
         unnamed.isEmpty
@@ -65,10 +64,11 @@ struct KeepChoice {
         outdated.isEmpty
         ? []
         : MixedRollback.foreseen(
-          in: state.assuming([.resultsKept(from: outdated), .adopted(complete.adoption)]))
+          in: complete.state.assuming([.resultsKept(from: outdated), .adopted(complete.adoption)]))
       var keeping = CorrectionOffer.Keeping(
         rerun: rerun.withoutRepeats, accepted: accepted.withoutRepeats, mixed: mixed)
-      describe(&keeping, in: stretch, state)
+      keeping.repeated = (complete.keeping?.repeated ?? []).map(\.step).withoutRepeats
+      describe(&keeping, in: stretch, complete.state)
       let renaming = StepRenaming(names: complete.adoption.renamed)
       for id in state.reopenable
       where ActionStanding(of: id, in: state) == .done
@@ -83,16 +83,6 @@ struct KeepChoice {
       return keeping
     }
     return nil
-  }
-
-  /// The guards that rest on the correction, up to the first read that does. That read keeps its old value, since a
-  /// kept change may have replaced what it has read, so a guard after it would prove nothing.
-  private func guardsToRepeat(in stretch: Stretch, _ state: RunState) -> [StepPath] {
-    let named = Set(
-      unnamed.filter { !$0.isGone && $0.tasks.contains { stretch.contains($0.instance) } }.map(
-        \.step))
-    return state.index.steps.filter { named.contains($0.path) }.prefix { $0.outputs.isEmpty }
-      .filter { $0.isReadOnlyGuard && $0.rollbackText == nil && !$0.isChange }.map(\.path)
   }
 
   private func describe(
@@ -114,23 +104,5 @@ struct KeepChoice {
       }
     }
     keeping.isExact = outdated.isEmpty
-  }
-
-  /// The skipped places with a guard. `DueQuestions` looks after those with named approvers.
-  private static func bypassedGuards(
-    _ review: AdoptionReview, _ places: Set<Instance>, _ rerun: [TaskName], _ state: RunState
-  ) -> [TaskID] {
-    let again = state.tasks.keys.filter { !rerun.meaning([$0], in: state).isEmpty }
-    let guarded = places.union(OutputReaders(of: again, in: state).skips).filter { place in
-      (state.leftOutScopes.contains(place) || state.steps[place]?.isLeftOut == true)
-        && state.index.guards(in: place).contains { $0.answerers == nil }
-        && !review.reopenedPhases.contains(place)
-    }
-    if guarded.isEmpty || state.rollbacks[Instance("")] != nil { return [] }
-    let edited = state.assuming([.adopted(review.adoption)])
-    return guarded.filter {
-      edited.leftOutScopes.contains($0) || edited.steps[$0]?.isLeftOut == true
-    }
-    .map { TaskID($0.path, batch: $0.batch) }.sorted { $0.description < $1.description }
   }
 }

@@ -90,10 +90,10 @@ struct RewindChoice {
 
   /// What is left after a rewind differs in nothing that bears on its result, or was kept by name.
   private static func accepting(_ edit: AdoptionReview, in state: RunState) -> AdoptionReview {
-    let first = AdoptionReview(state, edit.adoption, like: edit)
+    let first = AdoptionReview(state, edit.adoption, isRewound: true, like: edit)
     if first.undecided.isEmpty { return first }
     return AdoptionReview(
-      state, edit.adoption, accepted: first.undecided.map { TaskName($0.step) }, like: first)
+      state, edit.adoption, accepted: first.undecided.map { TaskName($0.step) }, isRewound: true, like: first)
   }
 
   /// The step or phase of `--rewind-to`; without a batch, in all of them.

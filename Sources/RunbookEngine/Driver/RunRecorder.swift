@@ -25,7 +25,7 @@ final class RunRecorder {
 
   /// Applies an event and keeps it for the commit of this turn.
   func record(_ event: Event, output: [UInt8] = [], request: Int? = nil) {
-    let fact = Fact(time: context.clock.now(), event: event)
+    let fact = state.deciding(event, at: context.clock.now())
     state.apply(fact)
     entries.append(JournalEntry(fact, output: output, request: request))
   }

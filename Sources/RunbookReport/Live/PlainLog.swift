@@ -360,7 +360,8 @@ package struct PlainLog: Sendable {
     case .rewindStarted(let rewind):
       state(.running, "rewind to \(Words.list(rewind.places.map(\.path).withoutRepeats)), by \(rewind.by)")
     case .rewindEnded: state(.rolledBack, "rewound")
-    case .resultsKept: return nil
+    case .wentBack(let steps) where !steps.isEmpty: line.append("going back to repeat \(Words.list(steps, most: 12))")
+    case .wentBack, .resultsKept: return nil
     case .taskReinstated(let id): line.append("  \(id.step)\(self.state.place([id])): made again for the rollback")
     case .checksRetried(let id, nil): line.append("  \(id.step)\(self.state.place([id])): only its checks run again")
     case .checksRetried(let id, let by?):

@@ -59,9 +59,9 @@ package struct NextCommands: Sendable {
       }
       alternatives =
         (state.hasSomethingToUndo ? [.rollback] : [])
+        + RewindAdvice(state).commands(orWithout: [])
         + Self.overriding(state) + Self.skipping(state)
         + Self.leaving(state) + Self.accepting(state) + Self.actingAgain(state)
-        + RewindAdvice(state).commands(orWithout: [])
     // Not `resume`: the operator must not continue a mistaken rollback unknowingly.
     case .cancelled:
       main = state.rollbacks[Instance("")] == .underway ? .rollback : .resume

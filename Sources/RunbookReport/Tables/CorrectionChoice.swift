@@ -124,7 +124,7 @@ package struct CorrectionChoice: Sendable {
             ? words("continue with the correction", "continuer avec la correction")
             : words("undo nothing", "ne rien défaire"),
           keep(way.stays),
-          clause(finished.filter { !changes.contains($0) }, "repeat ", "", "refaire "),
+          clause(way.repeated, "repeat ", "", "refaire "),
           clause(
             way.guardsPassed, "pass ", " without a new check", "passer sans nouveau contrôle "),
           secondTime(changes + way.actingAgain.map(\.step))),

@@ -243,7 +243,9 @@ package struct HistoryRows {
       let places = words.list(rewind.places.map(\.path).withoutRepeats)
       add(time, .decision, words("rewind to \(places)", "retour à \(places)"), by: rewind.by)
     case .rewindEnded: add(time, .event, words("rewound", "retour terminé"))
-    case .resultsKept: break
+    case .wentBack(let steps) where !steps.isEmpty:
+      add(time, .event, words("goes back to repeat ", "revient refaire ") + words.list(steps, most: 12))
+    case .wentBack, .resultsKept: break
     case .taskReinstated(let id):
       decide(id, time, .event, words("made again for the rollback", "refait pour le retour arrière"))
     case .checksRetried(let id, nil):

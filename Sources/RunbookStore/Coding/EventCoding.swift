@@ -10,6 +10,7 @@ import RunbookCore
 /// - Times are milliseconds since 1970 in UTC, durations milliseconds, sizes and offsets bytes.
 /// - Bytes that a program printed are a string where they are UTF-8, else `{"base64":"…"}`.
 /// - A reader ignores unknown fields. An unknown event, state or reason means that a newer version wrote it.
+/// - `adjustments` lists what was decided together with the event; see `Adjustment`.
 /// - Events are written in one shape. `OldEvents` converts the shapes of earlier releases as they are read.
 ///
 /// Example:
@@ -18,9 +19,12 @@ import RunbookCore
 ///      "attempt":{"key":"t12-1","number":1,"purpose":"forward"}}
 package enum EventCoding {
   /// The bytes of `event`, the same for equal events.
-  package static func encode(_ event: Event) -> [UInt8] {
+  package static func encode(_ event: Event, _ adjustments: [Adjustment]? = nil) -> [UInt8] {
     var json = JSONWriter()
-    json.object { $0.fields(of: event) }
+    json.object {
+      $0.fields(of: event)
+      $0.fields(("adjustments", adjustments))
+    }
     return json.bytes
   }
 
@@ -34,8 +38,15 @@ package enum EventCoding {
   }
 
   static func decode(buffer: UnsafeRawBufferPointer) throws(EventCodingError) -> Event {
+    try fact(in: buffer, at: Timestamp(milliseconds: 0)).event
+  }
+
+  static func fact(in buffer: UnsafeRawBufferPointer, at time: Timestamp) throws(EventCodingError) -> Fact {
     do {
-      return try JSONReader.read(buffer) { try Event(Fields($0, of: "event")) }
+      return try JSONReader.read(buffer) {
+        let json = try Fields($0, of: "event")
+        return try Fact(time: time, event: Event(json), adjustments: json("adjustments"))
+      }
     } catch let error as EventCodingError {
       throw error
     } catch let error as JSONSyntaxError {
@@ -173,6 +184,7 @@ extension Event {
       self = try .rewindStarted(
         Rewind(places: json("places"), kept: json("kept"), adoption: plan == nil ? nil : Adoption(json), by: json("by")))
     case "rewindEnded": self = .rewindEnded
+    case "wentBack": self = try .wentBack(repeating: json("steps"))
     case "resultsKept": self = try .resultsKept(from: json("places"), files: json("files") ?? [])
     case "taskReinstated": self = try .taskReinstated(json("task"))
     case "checksRetried": self = try .checksRetried(json("task"), by: json("by"))
@@ -335,6 +347,7 @@ extension JSONWriter {
       fields(of: adoption)
       fields(of: adoption.provenance)
     case .rewindEnded: fields(("event", "rewindEnded"))
+    case .wentBack(let steps): fields(("event", "wentBack"), ("steps", steps))
     case .resultsKept(let places, let files):
       fields(("event", "resultsKept"), ("places", places), ("files", files.unlessEmpty))
     case .taskReinstated(let task): fields(("event", "taskReinstated"), ("task", task))
@@ -373,6 +386,7 @@ extension EventCoding {
         $0.fields(of: Event.rewindStarted(rewind))
       default: $0.fields(of: fact.event)
       }
+      $0.fields(("adjustments", fact.adjustments))
     }
     return json.bytes
   }

@@ -177,7 +177,7 @@ private struct EventFilter {
     case .hostAbandoned(let host, _), .hostLocked(let host), .hostUnlocked(let host, _), .hostLockRefused(let host, _):
       return (nil, host)
     case .runStarted, .retired, .placesResolved, .runCopied, .backupsRemoved, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
-      .rewindStarted, .rewindEnded, .resultsKept, .locksTaken, .stopRequested, .overridden, .stepsWaived, .originalKept, .filesRead, .waitEnded,
+      .rewindStarted, .rewindEnded, .wentBack, .resultsKept, .locksTaken, .stopRequested, .overridden, .stepsWaived, .originalKept, .filesRead, .waitEnded,
       .scopeEntered, .scopeLeftOut, .groupResolved, .batchesFixed, .itemsFixed, .rollbackStarted,
       .rollbackEnded, .rollbackHalted, .scopeReopened, .noReturnOverridden, .adopted:
       return (nil, nil)

@@ -7,10 +7,6 @@ struct OutputLedger: Codable, Sendable {
   private(set) var changedDiscoveries: Set<StepPath> = []
   /// Outputs that were lost with their host. They have no value, not even their default.
   private(set) var unknown: Set<OutputSlot> = []
-  /// The values at the moment when an `ask` first got another answer.
-  private(set) var beforeNewAnswer: [OutputSlot: Value] = [:]
-
-  mutating func noteNewAnswer() { beforeNewAnswer.merge(values) { first, _ in first } }
 
   mutating func set(_ slot: OutputSlot, to value: Value) {
     for slot in Self.withOuterSlots(slot) { values[slot] = value }
@@ -56,7 +52,6 @@ struct OutputLedger: Codable, Sendable {
     changedDiscoveries = Set(changedDiscoveries.map { new($0) })
     unknown = Set(unknown.map { new($0) })
     values = Dictionary(values.map { (new($0), $1) }) { $1 }
-    beforeNewAnswer = Dictionary(beforeNewAnswer.map { (new($0), $1) }) { $1 }
     secretWriters = Dictionary(secretWriters.map { (new($0), new($1)) }) { $1 }
   }
 
@@ -84,6 +79,10 @@ extension RunState {
     return OutputSlot(
       step: id.step, name: output, host: isByHost ? id.host : nil,
       batch: isByHost ? itemBatch(of: id.instance) : id.batch)
+  }
+
+  func slots(writtenBy id: TaskID) -> [OutputSlot] {
+    (index.step(id.step)?.outputs ?? []).map { slot(of: $0.name, by: id) }
   }
 
   /// The slots of the secret outputs that the task's code mentions. For a rollback, only its own code counts.

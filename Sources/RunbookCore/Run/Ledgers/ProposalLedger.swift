@@ -32,17 +32,6 @@ struct ProposalLedger: Codable, Sendable {
   private(set) var wasUnwatched: Bool = false
   /// Grows with each such action.
   private(set) var localActions: Int = 0
-  /// How many edits there were when a step, phase or loop was last decided; absent before the first.
-  private(set) var decisions: [Instance: Int] = [:]
-
-  mutating func date(_ event: Event) {
-    switch event {
-    case .scopeEntered(let place), .scopeLeftOut(let place), .stepLeftOut(let place),
-      .stepStarted(let place, _), .batchesFixed(let place, _), .itemsFixed(let place, _, _):
-      decisions[place] = edits.count
-    default: break
-    }
-  }
 
   mutating func add(_ edit: ProposalEdit) { edits.append(edit) }
 

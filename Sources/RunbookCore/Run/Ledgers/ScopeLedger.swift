@@ -52,24 +52,11 @@ struct ScopeLedger: Codable, Sendable {
     for (scope, rollback) in rollbacks where rollback == .failed { rollbacks[scope] = .underway }
   }
 
-  /// Forgets the conditions, hosts and pinned files of these steps, so that they are decided again.
-  mutating func reopen(_ paths: [StepPath]) {
-    steps = steps.filter { !paths.contains($0.key.path) }
-    files = files.filter { !paths.contains($0.key.step) }
-  }
+  mutating func forget(rollbacks scopes: [Instance]) { for scope in scopes { rollbacks[scope] = nil } }
 
-  mutating func reopen(_ reopening: ScopeReopening) {
-    for scope in reopening.rollbacks { rollbacks[scope] = nil }
-    forget(decisions: reopening.decisions)
-  }
+  mutating func forget(files slots: [FileSlot]) { for slot in slots { files[slot] = nil } }
 
-  mutating func forget(_ places: Set<Instance>, files slots: [FileSlot]) {
-    for place in places { rollbacks[place] = nil }
-    for slot in slots { files[slot] = nil }
-    forget(decisions: places)
-  }
-
-  private mutating func forget(decisions: Set<Instance>) {
+  mutating func forget(decisions: [Instance]) {
     enteredScopes.subtract(decisions)
     leftOutScopes.subtract(decisions)
     for place in decisions {
@@ -78,7 +65,10 @@ struct ScopeLedger: Codable, Sendable {
     }
   }
 
-  mutating func restore(_ step: Instance, as state: StepState) { steps[step] = state }
+  mutating func add(_ host: Target, to step: Instance, at time: Timestamp) {
+    let known = steps[step]
+    steps[step] = StepState(hosts: (known?.hosts ?? []) + [host], startedAt: known?.startedAt ?? time)
+  }
 
   mutating func append(batches: [[String]], to loop: Instance) {
     iterations[loop, default: []] += batches.map { Iteration(hosts: $0) }
@@ -87,8 +77,6 @@ struct ScopeLedger: Codable, Sendable {
   mutating func forget(groups: [Instance]) {
     for group in groups { foundGroups[group] = nil }
   }
-
-  mutating func forget(leftOut scopes: Set<Instance>) { leftOutScopes.subtract(scopes) }
 
   mutating func rename(_ new: StepRenaming) {
     steps = Dictionary(steps.map { (Instance(new($0.path), batch: $0.batch), $1) }) { $1 }

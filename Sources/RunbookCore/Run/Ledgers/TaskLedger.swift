@@ -115,17 +115,16 @@ struct TaskLedger: Codable, Sendable {
   }
 
   mutating func reinstate(_ id: TaskID) {
-    update(id) { $0.reopen() }
+    update(id) { task in
+      let record = task.changeLog.pinned
+      task.reopen()
+      task.changeLog.pinned = record
+    }
     reinstated.insert(id)
   }
 
   /// The run goes forward inside them, and their blocks take them back.
-  ///
-  /// - Parameter missed: those that the rewind has done without. The way forward needs them all the same.
-  mutating func endReinstatement(missed: [TaskID]) {
-    reinstated = []
-    for id in missed { update(id) { $0.reopen() } }
-  }
+  mutating func endReinstatement() { reinstated = [] }
 
   /// Unlike the plan alone, this knows of the files that a task wrote before an adoption replaced its action.
   func applies(after id: TaskID, in index: PlanIndex) -> [TaskID] {
