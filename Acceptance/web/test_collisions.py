@@ -208,6 +208,8 @@ class Collisions(ServedTest):
         home = str(self.directory / "bob")
         with mock.patch.dict(self.place.environment, XDG_STATE_HOME=home):
             self.assertIn(first, self.place.reprise("run", "work", status=76))
+            self.place.reprise("resume", first, status=75)
+            self.assertIn(first, self.place.reprise("run", "work", status=76))
 
     def test_a_refusal_names_no_run_that_the_guest_may_not_see(self):
         failed = self.fail_drained()

@@ -304,7 +304,7 @@ package struct Trial: Sendable {
           case .directoryReplaced: !fleet.lostDirectories.contains(id.host ?? "local")
           case .actionUnfinished: succeeded.contains(key)
           case .unlessHolds, .wrapperDied, .claimTorn, .unreachable, .changed, .backupLost, .edited, .outputLost, .valueLost,
-            .overdue, .cancelled:
+            .overdue, .cancelled, .undrainsLostHost:
             true
           }
         if canBeKnown {

@@ -69,13 +69,13 @@ struct AgreementTests {
       """
       phase p {
         step drain on db { check `ready` output leader from `leader` agreed rollback at end `-drain` }
-        step put on db where host == "db2" { run `put` rollback `-put` }
+        step put on db where host == "db2" { run `put $leader` rollback `-put $leader` }
       }
       """, hosts: 2)
     #expect(try await run.drive() == .ended(.succeeded))
     world.answer("leader", "db2")
     #expect(try await run.rollBack() == .ended(.rolledBack))
-    #expect(world.log.suffix(2) == ["-put@db2", "-drain@db2"])
+    #expect(world.log.suffix(2) == ["-put db1@db2", "-drain@db2"])
   }
 
   @Test func aForecastFindsTheDifference() async throws {

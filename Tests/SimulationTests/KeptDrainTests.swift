@@ -50,15 +50,28 @@ struct KeptDrainTests {
         && world.log.last?.contains("db2") == false)
   }
 
-  @Test func aDrainThatCannotBeUndoneForOneHostStaysForItsBatch() async throws {
+  @Test(arguments: ["enable-all", "enable-on $lb"], [true, false])
+  func aDrainThatCannotBeUndoneForOneHostNeedsADecision(_ rollback: String, isUndone: Bool)
+    async throws
+  {
+    let steps = Self.steps.replacing("enable $db", with: rollback)
     let (world, run) = try await ChangingWorld.losingAHost(
-      "rolling db by 2 { \(Self.steps.replacing("enable $db", with: "enable-all")) }")
+      #"hosts lb is "db3" rolling db by 2 { \#(steps) }"#)
+    #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .stopped(.inDoubt))
+    #expect(world.log.filter { $0.hasSuffix("@local") } == ["drain db1 db2@local"])
+    var options = ResumeOptions()
+    if isUndone { options.rerun = [TaskName("drain")] } else { options.skippedRollbacks = [TaskName("drain")] }
+    #expect(try await run.drive(options) == .ended(.succeeded))
+    #expect(world.log.count { $0.hasPrefix("enable") } == (isUndone ? 2 : 1))
+    #expect(await run.state.hostsLeftBehind.first?.changed.isEmpty == isUndone)
+  }
+
+  @Test func aTemporaryChangeThatNamesOnlyAnotherGroupEndsWithItsBatch() async throws {
+    let steps = Self.steps.replacing("drain $db", with: "pause $lb").replacing(" $db", with: "")
+    let (world, run) = try await ChangingWorld.losingAHost(
+      #"hosts lb is "db3" rolling db by 2 { \#(steps) }"#)
     #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .ended(.succeeded))
-    #expect(
-      world.log.filter { $0.hasSuffix("@local") } == [
-        "drain db1 db2@local", "drain db3@local", "enable-all@local",
-      ])
-    #expect(await run.state.hostsLeftBehind.first?.changed.map(\.step) == ["drain"])
+    #expect(world.log.count { $0 == "enable@local" } == 2)
   }
 
   @Test func aTemporaryChangeThatNamesNoHostEndsWithItsPhase() async throws {

@@ -7,20 +7,19 @@ import RunbookReport
 package struct HalfDone: Sendable {
   /// `has left drain on db-1 in place`
   package let text: String
-  private(set) var isTemporaryChange: Bool = false
   private let tasks: [TaskID]
   /// Nil if the run is over, so that only another run can mend it.
   private let inputs: [String: Value]?
 
-  init?(_ state: RunState) {
+  /// - Parameter mindsTemporaryChanges: false if a person has allowed new runs to pass those. All else still counts.
+  init?(_ state: RunState, mindsTemporaryChanges: Bool = true) {
     if [.succeeded, .closed].contains(state.outcome) || state.copiedTo != nil { return nil }
     func names(_ ids: [TaskID]) -> String { Words.list(state.inWords(ids), most: 3) }
     let isOver = state.outcome == .rolledBack
     let stuck = state.tasks(where: \.isUndoneBadly).map(\.id)
     inputs = isOver ? nil : state.binding.inputs
-    if !isOver, let temporary = state.temporaryChanges.unlessEmpty {
+    if !isOver, mindsTemporaryChanges, let temporary = state.temporaryChanges.unlessEmpty {
       (text, tasks) = ("has left \(names(temporary)) in place", temporary)
-      isTemporaryChange = true
     } else if !isOver, !stuck.isEmpty {
       (text, tasks) = ("has failed to undo \(names(stuck))", stuck)
     } else {
@@ -62,6 +61,7 @@ package struct HalfDone: Sendable {
   private static func brokenRollout(in state: RunState) -> [TaskID] {
     let standing = state.tasks { task in
       state.hasChangedHost(task) && !task.isUndoneWell && !state.isUnchanged(task)
+        && state.index.step(task.id.step)?.isUndoneAtEnd != true
         && state.index.step(task.id.step)?.reasonForNoRollback == nil
     }
     let changed = Set(standing.flatMap { rollouts(of: $0, in: state) })

@@ -28,9 +28,10 @@ struct HalfDoneRun {
     }
     for run in suspects where run.owner == nil {
       guard try await !store.detailed(run).needsNewerVersion,
-        case let state = try await store.state(of: run.id), let left = HalfDone(state)
+        case let state = try await store.state(of: run.id),
+        let left = HalfDone(
+          state, mindsTemporaryChanges: !schedule.overrides.contains(.temporaryChange))
       else { continue }
-      if schedule.overrides.contains(.temporaryChange), left.isTemporaryChange { continue }
       if schedule.limit != nil,
         let own = try await newest(1, where: { schedule.includes($0.example) }).first
       {

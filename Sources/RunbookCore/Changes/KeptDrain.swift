@@ -6,51 +6,52 @@
 ///       step upgrade on web { … }
 ///     }
 ///
-/// Without web-2, `enable` gets only web-1. Without both, it does not run. Nor does a rollback that can't be told which
-/// hosts to leave out, such as that of a `write` which lists the batch.
+/// Without web-2, `enable` gets only web-1. Without both, it does not run. A rollback that can't be told which hosts
+/// to leave out, such as that of a `write` which lists the batch, would put back both or neither. A person decides then.
 extension RunState {
   /// The hosts for which a temporary change was made elsewhere: its batch or, outside a `rolling`, each group that its
   /// rollback names. Empty for any other task.
   private func groupsDrained(by id: TaskID) -> [[String]] {
     guard index.part(of: id.step, { $0.isUndoneAtEnd }) == true, let step = index.step(id.step)
     else { return [] }
-    let table: NameTable = plan.environments[step.environment]
-    let reads: StepReads = StepReads(step, table, isRollback: true)
     let groups: [[String]] =
       batchHosts(of: id).map { [$0] }
-      ?? table.meanings.compactMap { name, meaning -> [String]? in
-        guard case .group = meaning,
-          reads.mentions(name) || reads.mentions(name + "_addresses")
-        else { return nil }
+      ?? plan.groups(namedBy: step, inRollback: true).keys.compactMap { name -> [String]? in
         // Under `--limit`, the variable has more hosts than the run.
-        return evaluate(.name(name), environment: step.environment, at: id.instance)?
+        evaluate(.name(name), environment: step.environment, at: id.instance)?
           .environmentText
           .split(separator: " ").map(String.init)
       }
     return groups.filter { id.host.map($0.contains) != true }
   }
 
-  /// Whether the action or the rollback code of the task's step names a group.
-  private func namesGroup(_ id: TaskID, inRollback: Bool) -> Bool {
+  /// Whether the action or the rollback code of the task's step names a group with one of these hosts.
+  private func names(_ hosts: [String], in id: TaskID, inRollback: Bool) -> Bool {
     guard let step = index.step(id.step), !inRollback || step.rollbackText != nil else {
       return false
     }
-    let table: NameTable = plan.environments[step.environment]
-    let reads: StepReads = StepReads(step, table, isRollback: inRollback)
-    return table.meanings.contains { name, meaning in
-      guard case .group = meaning else { return false }
-      return reads.mentions(name) || reads.mentions(name + "_addresses")
+    return plan.groups(namedBy: step, inRollback: inRollback).values.contains {
+      pool(of: $0).contains(where: hosts.contains)
     }
   }
 
-  /// Who has left behind the hosts of a temporary change that is in place; nil if it can be undone for the others.
+  /// Who has left behind all hosts of a temporary change that is in place.
   func keeper(ofDrain id: TaskID) -> String? {
     guard !abandonedHosts.isEmpty, tasks[id].map({ $0.outcome != nil && $0.undo == .none }) == true
     else { return nil }
     let keepers: [String?] = groupsDrained(by: id).joined().map { abandonedHosts[$0] }
-    guard let keeper = keepers.compactMap(\.self).min() else { return nil }
-    let mustBeWhole: Bool = namesGroup(id, inRollback: false) && !namesGroup(id, inRollback: true)
-    return keepers.contains(nil) && !mustBeWhole ? nil : keeper
+    return keepers.contains(nil) ? nil : keepers.compactMap(\.self).min()
+  }
+
+  /// The hosts of a temporary change that can only be taken back for all of them, if some were left behind.
+  package func hostsDrainedTogether(by id: TaskID) -> (lost: [String], others: [String])? {
+    guard !abandonedHosts.isEmpty, tasks[id]?.isTouched == true else { return nil }
+    let hosts: [String] = Array(groupsDrained(by: id).joined()).withoutRepeats.sorted()
+    let lost: [String] = hosts.filter { abandonedHosts[$0] != nil }
+    guard !lost.isEmpty, lost != hosts, names(lost, in: id, inRollback: false),
+      !names(lost, in: id, inRollback: true)
+    else { return nil }
+    return (lost, hosts.filter { !lost.contains($0) })
   }
 
   /// Whether the task is a temporary change that was made for this host, and has not been undone for it.
@@ -61,7 +62,8 @@ extension RunState {
     else { return true }
     // The rollback has run for the other hosts. If there were none, it has run for this one, as it did before 2.0.
     let gone: [String] = hosts.filter { wasLeftBehind($0, beforeAttempt: undo) }
-    return gone.contains(host) && gone.count < hosts.count && namesGroup(task.id, inRollback: true)
+    return gone.contains(host) && gone.count < hosts.count
+      && names([host], in: task.id, inRollback: true)
   }
 
   /// The variables for a task's rollback, with the hosts that stay drained taken out of its groups.
@@ -78,5 +80,19 @@ extension RunState {
         rest.map { host(named: $0)?.address ?? "" }.joined(separator: " ")
     }
     return variables
+  }
+}
+
+extension Plan {
+  /// The groups whose variables the step's code reads, by their names there.
+  func groups(namedBy step: Step, inRollback: Bool = false) -> [String: GroupID] {
+    let table: NameTable = environments[step.environment]
+    let reads: StepReads = StepReads(step, table, isRollback: inRollback)
+    var groups: [String: GroupID] = [:]
+    for case (let name, .group(let group)) in table.meanings
+    where reads.mentions(name) || reads.mentions(name + "_addresses") {
+      groups[name] = group
+    }
+    return groups
   }
 }

@@ -47,8 +47,12 @@ package struct CollisionRule: Sendable {
     }
     let attempts: [AttemptState] = actions(of: other)
     func tasks(where answer: Bool?) -> [TaskID] {
-      attempts.filter { other.run.site(ofAttempt: $0.id).flatMap { isRunning[$0] } == answer }
-        .map(\.task)
+      attempts.filter { attempt in
+        let said: Bool? = other.run.site(ofAttempt: attempt.id).flatMap { isRunning[$0] }
+        // Its claim is in another directory than the one that has answered, such as another account's.
+        let isElsewhere: Bool = other.run.tasks[attempt.task]?.openDoubt == .directoryReplaced
+        return (said == false && isElsewhere ? nil : said) == answer
+      }.map(\.task)
     }
     // Whoever has closed a run, or finished it without a host, has decided not to wait for that host.
     let isOver: Bool = other.run.outcome?.isFinal == true

@@ -420,6 +420,8 @@ package enum Doubt: String, Codable, Hashable, Sendable {
   case unlessHolds
   /// Found before a rollback: the action did not succeed, so the rollback may destroy what was there before.
   case actionUnfinished
+  /// Found before a `rollback at end`: it would put a host that was left behind back into service, along with others.
+  case undrainsLostHost
 
   /// The action has ended, but nobody knows how far it got.
   var isInterruption: Bool {

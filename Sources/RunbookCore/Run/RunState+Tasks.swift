@@ -72,6 +72,17 @@ extension RunState {
     tasks[id]?.attempts.compactMap { attempts[$0] }.last(where: \.mayHaveActed)
   }
 
+  /// The attempt that a decision is about. A later one may have been stopped by `unless` before its action.
+  package func attemptInDoubt(of task: TaskState) -> AttemptState? {
+    (task.undo == .none ? lastAction(of: task.id) : nil) ?? task.attempts.last.flatMap { attempts[$0] }
+  }
+
+  /// The outputs that an action in doubt was to print.
+  package func unreadOutputs(of task: TaskState) -> [String] {
+    let outputs: [OutputDeclaration] = task.undo == .none ? index.step(task.id.step)?.outputs ?? [] : []
+    return outputs.filter { $0.source == nil && !task.outputsSet.contains($0.name) }.map(\.name)
+  }
+
   package func lastForwardAttempt(of task: TaskState) -> AttemptState? {
     for key in task.attempts.reversed() {
       if let attempt = attempts[key], attempt.attempt.purpose == .forward { return attempt }

@@ -201,7 +201,7 @@ package struct RunState: Sendable {
       retireAttempts(of: id)
       parts.taskLedger.skipRollback(id, by: by)
       parts.scopeLedger.reopenRollbacks()
-    case .doubtRaised(let id, let doubt) where [.valueLost, .actionUnfinished, .backupLost].contains(doubt):
+    case .doubtRaised(let id, let doubt) where [.valueLost, .actionUnfinished, .undrainsLostHost, .backupLost].contains(doubt):
       retireAttempts(of: id)
       parts.taskLedger.update(id) { $0.undo = .inDoubt(doubt) }
     case .doubtRaised(let id, let doubt):

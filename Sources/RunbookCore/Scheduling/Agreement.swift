@@ -56,7 +56,9 @@ package enum Agreement {
   private static func change(
     in output: OutputDeclaration, at position: Int, among tasks: [TaskState], _ state: RunState
   ) -> String? {
-    for task in tasks where task.outcome == nil && output.isLasting != true {
+    // A rollback that makes a temporary change again is about to undo those actions, with the values that they had.
+    for task in tasks
+    where task.outcome == nil && output.isLasting != true && !state.reinstated.contains(task.id) {
       guard let old = state.outputs[state.slot(of: output.name, by: task.id)],
         let answer = task.lastAnswers.first(where: { $0.stage == .output && $0.index == position }),
         let new = try? Value(answer: answer, as: output.type), new != old

@@ -42,6 +42,10 @@ enum TaskRollback {
       }
       guard pass.state.cancelledBy == nil else { return .idle }
       if asksForReason(id, &pass) { return .active }
+      if !task.isDecided, pass.state.hostsDrainedTogether(by: id) != nil {
+        pass.record(.doubtRaised(id, .undrainsLostHost))
+        return .active
+      }
       // Take the locks first: another run may have started on these hosts since this run stopped.
       guard pass.state.owner.refusedLocks.isEmpty else { return .idle }
       guard pass.state.hostsToLock.isEmpty else { return .active }

@@ -148,6 +148,8 @@ package struct ReportWords: Sendable {
       self(
         FailureWords.of(doubt, host: nil),
         "l'action n'a pas abouti : son retour arrière pourrait détruire ce qui existait déjà")
+    case .undrainsLostHost:
+      self(FailureWords.of(doubt, host: nil), "son retour arrière remettrait aussi en service un hôte abandonné")
     case .backupLost: self("its backup is gone", "sa sauvegarde a disparu")
     case .changed, .edited:
       self("its files have been modified since", "ce qu'elle a laissé a été modifié depuis")

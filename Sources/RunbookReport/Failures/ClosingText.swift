@@ -224,7 +224,7 @@ package struct ClosingText {
         head.append("backups that it needs are gone.")
       } else if state.doubts.allSatisfy({ $0.doubt == .changed || $0.doubt == .edited }) {
         head.append("its files have been modified since.")
-      } else if state.doubts.allSatisfy({ $0.doubt == .actionUnfinished }) {
+      } else if state.doubts.allSatisfy({ [.actionUnfinished, .undrainsLostHost].contains($0.doubt) }) {
         head.append("it needs your decision.")
       } else {
         head.append(count == 1 ? "one task is in doubt." : "\(count) tasks are in doubt.")

@@ -56,6 +56,11 @@ package struct DoubtText {
       head.append(": not started, because it needs a value that is lost")
       return [head] + lostValues(id)
     }
+    if doubt == .undrainsLostHost {
+      let lost = Words.list(state.hostsDrainedTogether(by: id)?.lost ?? [])
+      head.append(": not started, because it would put \(lost) back into service")
+      return [head, Detail.cause.line("the action names a group, but the rollback can't be told to leave a host out")]
+    }
     if doubt == .actionUnfinished {
       head.append(": not started, because it may destroy what was there before")
       let cause = "the action " + (task.hasFailed ? "did not succeed" : "may not have succeeded")
@@ -63,9 +68,8 @@ package struct DoubtText {
         + Detail.code.lines(RollbackCode(of: id, in: state).lines)
     }
     head.append(": unknown whether it completed")
-    let printed = step.outputs.filter { !isRollback && $0.source == nil && !task.outputsSet.contains($0.name) }
     return [head] + known(task, doubt) + Detail.check.lines(evidence(task, step, isRollback: isRollback))
-      + Detail.answer.lines(printed.map { "the output \($0.name) may be incomplete, and --accept uses it as it is" })
+      + Detail.answer.lines(state.unreadOutputs(of: task).map { "the output \($0) may be incomplete, and --accept uses it as it is" })
   }
 
   private func lostValues(_ id: TaskID) -> [Line] {
@@ -87,7 +91,7 @@ package struct DoubtText {
 
   private func known(_ task: TaskState, _ doubt: Doubt) -> [Line] {
     let cause: Line = Detail.cause.line(FailureWords.of(doubt, host: task.id.host))
-    guard let key = task.attempts.last, let attempt = state.attempts[key] else { return [cause] }
+    guard let attempt = state.attemptInDoubt(of: task) else { return [cause] }
     let bytes: Int = attempt.output.kept + attempt.error.kept
     let count: Int = lineCounts[task.id] ?? 0
     let amount: String = count > 0 ? Words.count(count, "line") : Words.size(bytes)

@@ -58,6 +58,8 @@ package enum FailureWords {
     case .unlessHolds: return "it was cut off, and may itself have made `unless` true"
     case .actionUnfinished:
       return "its action did not succeed, so its rollback may destroy what was there before"
+    case .undrainsLostHost:
+      return "its rollback would also put a host that was left behind back into service"
     case .backupLost: return "its backup is gone"
     case .changed, .edited: return "its files have been modified since"
     }

@@ -16,6 +16,9 @@ extension OpenDoubt {
       words(
         "leave this step as it is, and undo the rest",
         "laisser cette étape telle quelle, et défaire le reste")
+    case .skipRollback where doubt == .undrainsLostHost:
+      words(
+        "leave them all out of service, and go on", "les laisser tous hors service, et continuer")
     case .skipRollback: words("leave its change in place", "laisser ce changement en place")
     default:
       words(
@@ -63,6 +66,15 @@ extension OpenDoubt {
         words(
           "there is nothing to undo, or you have undone it yourself",
           "il n'y a rien à défaire, ou vous l'avez défait vous-même")
+      )
+    case .undrainsLostHost:
+      let hosts = state.hostsDrainedTogether(by: id)
+      let (lost, others) = (words.list(hosts?.lost ?? []), words.list(hosts?.others ?? []))
+      return (
+        words(
+          "put \(others) back into service, and \(lost) as well",
+          "remettre en service \(others), ainsi que \(lost)"),
+        words("you have put \(others) back yourself", "vous avez vous-même remis \(others) en service")
       )
     case .unlessHolds:
       return (

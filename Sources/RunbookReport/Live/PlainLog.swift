@@ -313,8 +313,8 @@ package struct PlainLog: Sendable {
       } else {
         state(.rolledBack, "\(place) undone")
       }
-    case .doubtRaised(let id, .actionUnfinished):
-      state(.inDoubt, "\(id.step)\(self.state.place([id])): \(FailureWords.of(.actionUnfinished, host: id.host))")
+    case .doubtRaised(let id, let doubt) where [.actionUnfinished, .undrainsLostHost].contains(doubt):
+      state(.inDoubt, "\(id.step)\(self.state.place([id])): \(FailureWords.of(doubt, host: id.host))")
     case .doubtRaised(let id, let doubt):
       guard toldDoubts.updateValue(doubt, forKey: id) != doubt else { return nil }
       state(

@@ -33,7 +33,7 @@ package struct TaskText {
     case .failed: return state.length(of: task, now: now).map(DurationText.of) ?? ""
     case .satisfied: return state.isUnchanged(task) ? "unchanged" : "already satisfied"
     case .inDoubt:
-      return [.edited, .valueLost, .actionUnfinished].first { $0 == task.doubt }.map(words.doubt) ?? "unknown whether it completed"
+      return [.edited, .valueLost, .actionUnfinished, .undrainsLostHost].first { $0 == task.doubt }.map(words.doubt) ?? "unknown whether it completed"
     case .unwatched: return "started; no process is monitoring it"
     case .abandoned: return "abandoned"
     case .waiting, .rolledBack, .leftOut, .toCome: return ""

@@ -224,6 +224,7 @@ extension RunState {
         ? [.accept(name), .skipRollback(name)]
           + (TaskValues(of: id, in: self).rollbackLacksOwnOutput ? [] : [.rerun(name)])
         : [doubt.mayBeRunning ? .resume : .rerun(name), .accept(name)]
+          + (doubt == .undrainsLostHost ? [.skipRollback(name)] : [])
       return OpenDoubt(doubt: doubt, tasks: [id], choices: choices)
     }
     let unfinished = ReportPage.grouped(

@@ -408,7 +408,7 @@ package struct HistoryRows {
       flight?.isInDoubt
       ?? (rows.last { ($0.step, $0.host, $0.batch) == (id.step, id.host, id.batch) }?.state
         == .inDoubt)
-    if isListed, ![.valueLost, .actionUnfinished].contains(doubt) { return }
+    if isListed, ![.valueLost, .actionUnfinished, .undrainsLostHost].contains(doubt) { return }
     flights[id]?.isInDoubt = true
     rows.append(
       row(

@@ -249,6 +249,14 @@ struct DecisionText {
           "Les réécrit, et garde une copie des fichiers modifiés.")
       )
     }
+    if task?.doubt == .undrainsLostHost {
+      return (
+        words("Run its rollback", "Lancer son retour arrière"),
+        words(
+          "This also puts the host that was left behind back into service.",
+          "Cela remet aussi en service l'hôte abandonné.")
+      )
+    }
     if task?.doubt == .actionUnfinished {
       return (
         words("Run its rollback", "Lancer son retour arrière"),

@@ -46,7 +46,8 @@ struct DoubtCards {
       let code = RollbackCode(of: id, in: state).lines.joined(separator: "\n")
       return .definitions(items + [(words("Code", "Code"), "<pre>\(code)</pre>")])
     }
-    guard doubt != .valueLost, let attempt = task.attempts.last.flatMap({ state.attempts[$0] })
+    guard doubt != .valueLost, doubt != .undrainsLostHost,
+      let attempt = state.attemptInDoubt(of: task)
     else { return .definitions(items) }
     items.append(
       (words("Started", "Début"), "\(view.context.clock.dateAndTime(attempt.startedAt))"))
@@ -56,7 +57,14 @@ struct DoubtCards {
     let size = attempt.output.kept + attempt.error.kept
     let output: Markup =
       size == 0 ? "\(words("none", "aucune"))" : "\(view.outputLink(id)) (\(Words.size(size)))"
-    return .definitions(items + [(words("Output", "Sortie"), output)])
+    items.append((words("Output", "Sortie"), output))
+    for name in state.unreadOutputs(of: task) {
+      let warning: String = words(
+        "It may be incomplete, and accepting the task uses it as it is.",
+        "Elle est peut-être incomplète, et accepter la tâche l'utilise telle quelle.")
+      items.append((name, "\(warning)"))
+    }
+    return .definitions(items)
   }
 
   private func checks(of task: TaskState, _ step: Step) -> Markup {
@@ -101,7 +109,8 @@ struct DoubtCards {
     guard let task = view.state.tasks[id], task.undo != .none else {
       return words("unknown whether it completed", "on ignore si l'action a abouti")
     }
-    return [.changed, .backupLost, .valueLost, .actionUnfinished].contains(task.doubt)
+    return [.changed, .backupLost, .valueLost, .actionUnfinished, .undrainsLostHost]
+      .contains(task.doubt)
       ? words("its rollback needs a decision", "son retour arrière demande une décision")
       : words("unknown whether its rollback completed", "on ignore si son retour arrière a abouti")
   }
