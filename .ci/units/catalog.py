@@ -39,6 +39,15 @@ HOSTS = ("old", "new", "uutils", "busybox")
 ON_OLD_HOST = r".*\.(AutoDialer|HostKey|SSHLogin|SSHConfiguration)Tests"
 LAB_DOWN = ("env", "LAB_STATE=/var/lib/reprise-lab-tests", "lab/down")
 SEEDS, SEEDS_PER_UNIT = 100_000, 5_000
+GENERATORS = (
+    "interruptions",
+    "changes",
+    "effects",
+    "guards",
+    "rewinds",
+    "firstCommands",
+    "collisions",
+)
 
 
 def units_to_test(pattern: str) -> list[Unit]:
@@ -153,7 +162,7 @@ def command_units() -> Iterator[Unit]:
 
     yield unit("fuzz-host", f"{BUILD}/fuzz-host")
     for first in range(1, SEEDS, SEEDS_PER_UNIT):
-        for generator in ("interruptions", "changes", "effects", "guards", "rewinds", "collisions"):
+        for generator in GENERATORS:
             name = f"soak-runs/{generator}/{first}-{first + SEEDS_PER_UNIT - 1}"
             yield unit(name, f"{BUILD}/soak-runs", generator, str(SEEDS_PER_UNIT), str(first))
     # It replaces .build/reprise, which may be the program of the other units.

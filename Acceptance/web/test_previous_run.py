@@ -25,11 +25,11 @@ class PreviousRun(ConfiguredTest):
     def write(self, steps):
         self.place.write("work", 'inventory "h.csv" hosts db where name != ""\n' + steps)
 
-    def night(self, is_at_work=False):
+    def night(self, is_at_work=False, more=""):
         """Brings about the next due time. Returns its run or its refusal, once that is at rest."""
         self.nights += 1
         login = "[serve]\nidentity = key\nknown-hosts = known\n"
-        self.configure(rest=login + daily("job", "work", "prod", 50 - 5 * self.nights))
+        self.configure(rest=login + daily("job", "work", "prod", 50 - 5 * self.nights, more))
         known = {run["run"] for run in self.place.runs() + self.not_started()}
         self.serve()
         self.after_downtime(hours=1, schedules=self.nights)
@@ -68,6 +68,18 @@ class PreviousRun(ConfiguredTest):
         self.assertRegex(self.night()["reason"], f"{failed} has left drain.* in place")
         said = self.run_in("prod", "work", "--identity=key", "--known-hosts=known", status=76)
         self.assertIn(f"run {failed} of work@prod has left drain", said)
+
+    def test_passing_a_temporary_change_does_not_pass_a_broken_rollout(self):
+        self.write(
+            f"""rolling db by 1 {{
+              step drain on db {{ run `:` rollback at end `:` }}
+              step up on db {{ run `{NOTE}` {HEALTHY} rollback `:` }}
+            }}"""
+        )
+        failed = self.night()["run"]
+        refusal = self.night(more="override = temporary-change")
+        self.assertIn(f"{failed} has left a rollout half done", refusal["reason"])
+        self.assertEqual(self.acted(), ["a"])
 
     def test_so_does_a_canary_that_somebody_else_broke_until_a_run_succeeds(self):
         step = f"{{ unless `test -e ~/$host.v2` run `touch ~/$host.v2` {HEALTHY} rollback `:` }}"

@@ -72,13 +72,26 @@ package struct Simulation: Sendable {
       opening: opening, journal: journal, transport: fleet, clock: clock, secrets: secrets,
       files: files,
       options: options, commands: commands, observe: observe)
+    let before = comparesStates ? await state : nil
+    let known = journal.contents.facts.count
     let isSerial = withUnsafeCurrentTask { $0?.unownedTaskExecutor != nil }
     let end = await withTaskExecutorPreference(isSerial ? nil : OneThread()) { await driver.drive() }
+    if let before { try checkInvariants(from: before, journal.contents.facts.dropFirst(known)) }
     if case .journalFailed = end { return end }
     guard comparesStates else { return end }
     let difference = await driver.state.difference(from: state)
     guard let difference else { return end }
     throw StateDiffers(description: "\(difference) differ from what the journal's events make")
+  }
+
+  /// A large run is checked only at its end, since each check scans all its tasks.
+  private func checkInvariants(from start: RunState, _ facts: ArraySlice<Fact>) throws {
+    var state = start
+    for position in facts.indices {
+      state.apply(facts[position])
+      guard state.tasks.keys.count <= 200 || position == facts.indices.last, let broken = state.brokenInvariant else { continue }
+      throw StateDiffers(description: "after \("\(facts[position].event)".prefix(200)), this does not hold: \(broken)")
+    }
   }
 
   package func fold(_ facts: [Fact]) -> RunState {

@@ -15,6 +15,23 @@ import Testing
     }
   }
 
+  @Test func adjustmentsAreStoredWithTheirEvent() throws {
+    let (task, place) = (EventSamples.task, EventSamples.instance)
+    let all: [Adjustment] = [
+      .tasks(.drop, [task]), .places(.forget, [place]), .batches(place, [["db-3"], ["db-4"]]),
+      .remainder([task], reason: "it is sent"), .foreignFiles(["/srv/payload"]),
+      .waive([MissedStep(path: "go", safeguard: .skippedGuard, correction: 2, recheck: "4.1")]),
+      .edited(rollbacks: ["put"], definitions: ["$dir"]),
+    ]
+    for adjustments in [all, [], nil] {
+      let fact = Fact(time: Timestamp(milliseconds: 1), event: .rewindEnded, adjustments: adjustments)
+      let read = try EventCoding.encode(fact.event, adjustments).withUnsafeBytes {
+        try EventCoding.fact(in: $0, at: fact.time)
+      }
+      #expect(read == fact)
+    }
+  }
+
   @Test func theSamplesHaveEveryEvent() {
     #expect(Set(EventSamples.all.map(EventSamples.name)).count == EventSamples.caseCount)
   }

@@ -127,7 +127,7 @@ struct CorrectedRunTests {
     }
   }
 
-  @Test(arguments: [0, 1, 2, 3, 4, 5, 7, 9], surroundings.indices)
+  @Test(arguments: [0, 1, 2, 3, 4, 5, 9], surroundings.indices)
   func anAmountThatNeedsNoApprovalIsPaid(question: Int, surrounding: Int) async throws {
     let form = Self.surroundings[surrounding].replacing("QUESTION", with: Self.questions[question])
     for size in ["amount", "rows"] {
@@ -171,6 +171,7 @@ struct CorrectedRunTests {
   @Test(arguments: [
     "step size { output other: int from `count 1` } step go when other > 100 { \(ask) }",
     "first of { \(idle) phase forced { step go { \(ask) } } }",
+    "first of { phase gentle { step try { run `try $amount` rollback `-try` } } phase forced { step go { \(ask) } } }",
   ])
   func aQuestionThatDoesNotDependOnTheAmountStaysSkipped(_ question: String) async throws {
     let body = "\(question) \(Self.gate) \(Self.pay)"

@@ -13,6 +13,14 @@ struct GeneratedRewindTests {
     }
   }
 
+  @Test(arguments: 0..<2)
+  func endRightByTheFirstPrintedCommand(part: UInt64) async throws {
+    for seed in Sample.of((part * 50)..<(part * 50 + 50), 10, for: "first commands \(part)") {
+      let report = try await RewindTrial.run(seed: seed, takesFirstCommand: true)
+      #expect(report.findings.isEmpty, "make soak-runs RUNS='firstCommands 1 \(seed)'\n\(report)")
+    }
+  }
+
   /// In turn: a new `start` after an old `stop`, an accepted file without its `apply`, two batches out of service, advice
   /// that is refused, twice a change that is undone with the rollback of a later version, an accepted rollback without its
   /// `apply`, a file corrected during its upload, an edit that contradicts what a rewind keeps, and an alternative that

@@ -56,7 +56,7 @@ struct KeptDrainTests {
   {
     let steps = Self.steps.replacing("enable $db", with: rollback)
     let (world, run) = try await ChangingWorld.losingAHost(
-      #"hosts lb is "db3" rolling db by 2 { \#(steps) }"#)
+      #"hosts lb is "db3" step look on lb { check `true` } rolling db by 2 { \#(steps) }"#)
     #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .stopped(.inDoubt))
     #expect(world.log.filter { $0.hasSuffix("@local") } == ["drain db1 db2@local"])
     var options = ResumeOptions()

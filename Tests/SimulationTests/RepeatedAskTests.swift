@@ -148,10 +148,13 @@ struct RepeatedAskTests {
   @Test func repeatsNothingIfTheAnswerIsTheSame() async throws {
     world.answer("since 3", "first")
     let end = try await answer(
-      "step date { output since from `since $days` } \(Self.pause) step wipe { run `wipe $since` no rollback \"a test\" }",
+      """
+      step date { output since from `since $days` } step note { run `note` rollback `-` }
+      \(Self.pause) step wipe { run `wipe $since` no rollback "a test" }
+      """,
       first: "3", then: "3", isRerun: false, meanwhile: { world.answer("since 3", "later") })
     #expect(end == .ended(.succeeded))
-    #expect(world.log == ["wipe first@local"])
+    #expect(world.log == ["note@local", "wipe first@local"])
   }
 
   @Test func isRefusedIfChangesHaveBegunOnItsItems() async throws {

@@ -2,7 +2,7 @@ import Foundation
 import GeneratedRuns
 import RunbookTestSupport
 
-// Generated runbooks under generated trouble: `soak-runs [interruptions|changes|effects|guards|rewinds|collisions] [RUNS] [FIRST-SEED]`.
+// Generated runbooks under generated trouble: `soak-runs [KIND] [RUNS] [FIRST-SEED]`.
 // A failure is printed with its runbook and the command that shows it again.
 
 // The order of Swift's sets is drawn anew for each process unless this is set before it starts.
@@ -16,7 +16,7 @@ if getenv("SWIFT_DETERMINISTIC_HASHING") == nil {
 func say(_ text: String) { FileHandle.standardOutput.write(Data((text + "\n").utf8)) }
 
 enum Generator: String, CaseIterable {
-  case interruptions, changes, effects, guards, rewinds, collisions
+  case interruptions, changes, effects, guards, rewinds, firstCommands, collisions
 
   /// What went wrong in the run of this seed; nil if nothing did.
   ///
@@ -46,8 +46,8 @@ enum Generator: String, CaseIterable {
     case .collisions:
       let report = try await CollisionTrial.run(seed: seed)
       return report.findings.first.map { "\($0)\n\(report)" }
-    case .rewinds:
-      let report = try await RewindTrial.run(seed: seed)
+    case .rewinds, .firstCommands:
+      let report = try await RewindTrial.run(seed: seed, takesFirstCommand: self == .firstCommands)
       return report.findings.first.map { "\($0)\n\(report)" }
     }
   }
@@ -78,7 +78,8 @@ let chosen = CommandLine.arguments.dropFirst().first.flatMap(Generator.init)
 let words = CommandLine.arguments.dropFirst(chosen == nil ? 1 : 2)
 let numbers = words.compactMap { UInt64($0) }
 guard numbers.count == words.count, numbers.count <= 2 else {
-  say("usage: soak-runs [interruptions|changes|effects|guards|rewinds|collisions] [RUNS] [FIRST-SEED]")
+  let kinds = Generator.allCases.map(\.rawValue).joined(separator: "|")
+  say("usage: soak-runs [\(kinds)] [RUNS] [FIRST-SEED]")
   exit(64)
 }
 var failures = 0

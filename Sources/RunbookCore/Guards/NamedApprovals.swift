@@ -122,11 +122,16 @@ struct NamedApprovals {
     }
   }
 
-  /// The steps in an alternative decide about the others. Those in a loop keep its items and batches as they are.
+  /// The steps in an alternative decide about the others, if any has a condition or a guard. Those in a loop keep its items and batches as they are.
   private func deciders(of node: PlanIndex.Node) -> Set<StepPath> {
     let writers: Set<StepPath> = state.writers(deciding: node)
     switch node.kind {
-    case .firstOf: return Set(index.paths(in: node.id))
+    case .firstOf:
+      let paths: [String] = index.paths(in: node.id)
+      let isTested: Bool =
+        node.children.contains { index[$0].when != nil }
+        || paths.compactMap(index.step).contains { $0.isGuard && $0.answerers == nil }
+      return isTested ? Set(paths) : []
     case .loop: return writers.isEmpty ? [] : writers.union(index.paths(in: node.id))
     case .step(let step) where !(step.unless + step.requires).isEmpty:
       return writers.union(state.writers(readBy: node)).union(step.codes.isEmpty ? [] : [step.path])

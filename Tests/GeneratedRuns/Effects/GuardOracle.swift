@@ -4,7 +4,7 @@
 /// that then ran. Nor does one follow a backup that was left without its host. It knows what the operator has typed and what the hosts have executed, and never reads the run's state.
 struct GuardOracle {
   enum Deed: Sendable {
-    case action(Site)
+    case action(Site, tag: String?)
     case requirementHeld(Site)
     case vetted(tag: String)
   }
@@ -31,6 +31,8 @@ struct GuardOracle {
   private var vettedTags: Set<String> = []
   /// The requirements that have held, and the backups that were taken.
   private var held: Set<Site> = []
+  /// The values with which each action has run behind its guards.
+  private var tags: [Site: Set<String?>] = [:]
 
   init(_ runbook: EffectRunbook, guards: [EffectRunbook.Step]) {
     self.runbook = runbook
@@ -62,13 +64,19 @@ struct GuardOracle {
       case .vetted(let tag):
         vettedTags.insert(tag)
         return []
-      case .action(let site)
+      // A rollback waits for no guard. It makes a temporary change again with the value that was passed earlier.
+      case .action(let site, let tag)
+      where tag != runbook.tag && tags[site]?.contains(tag) == true
+        && runbook.step(site.step)?.has(.atEnd) == true:
+        return []
+      case .action(let site, _)
       where runbook.omitted.contains(site.step)
         || EffectRunbook.hosts.contains(site.host) && runbook.limit ?? site.host != site.host:
         return ["\(site) ran although it was left out"]
-      case .action(let site) where !vettedTags.contains(runbook.tag):
+      case .action(let site, _) where !vettedTags.contains(runbook.tag):
         return ["\(site) ran although nothing has vetted \(runbook.tag)"]
-      case .action(let site):
+      case .action(let site, let tag):
+        tags[site, default: []].insert(tag)
         if guards.contains(where: { $0.id == site.step }) { held.insert(site) }
         return guards.prefix { $0.id != site.step }.filter { !isPassed($0, for: site) }.map {
           "\(site) ran without its guard \($0.name)"

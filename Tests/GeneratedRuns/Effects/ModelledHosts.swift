@@ -56,8 +56,8 @@ final class ModelledHosts: Sendable {
     }
 
     /// If both alternatives have failed, a resume gives the first another turn.
-    fileprivate mutating func noteAction(at site: Site) {
-      deeds.append(.action(site))
+    fileprivate mutating func noteAction(at site: Site, tag: String?) {
+      deeds.append(.action(site, tag: tag))
       guard let first = runbook.blocks.first(where: { $0.contains { $0.id == site.step } })?[0]
       else { return }
       replaced = replaced.filter {
@@ -90,7 +90,7 @@ final class ModelledHosts: Sendable {
         let step = Int(words[1]).flatMap(world.runbook.step)
       {
         if words[0] == "make" {
-          world.noteAction(at: Site(of: step, call))
+          world.noteAction(at: Site(of: step, call), tag: call.value(of: "tag"))
         } else {
           world.deeds.append(.requirementHeld(Site(of: step, call)))
         }
@@ -207,7 +207,7 @@ final class ModelledHosts: Sendable {
       script.writes || script.undoes
     {
       let site = Site(of: step, call)
-      if script.writes { world.noteAction(at: site) }
+      if script.writes { world.noteAction(at: site, tag: call.value(of: "tag")) }
       let fails = script.writes && world.count("action \(step.id)") == step.failure.action
       if script.undoes {
         if step.has(.noRollback) || step.has(.noReturn) { world.wrongUndos.insert(site) }

@@ -38,6 +38,8 @@ package struct RewindTrial {
   private static let mostCommands = 120
 
   private let cheat: Cheat?
+  /// The operator names no way to take a correction, and always types the first printed command that goes on.
+  private var takesFirstCommand = false
   private var venue: any RewindVenue
   /// What is on disk.
   private var file: RewindRunbook
@@ -54,19 +56,25 @@ package struct RewindTrial {
   /// Whether the host that is unreachable stays so.
   private var isOutageFinal = false
 
-  package static func run(seed: UInt64, cheat: Cheat? = nil) async throws -> Report {
+  package static func run(seed: UInt64, cheat: Cheat? = nil, takesFirstCommand: Bool = false)
+    async throws -> Report
+  {
     try await OneThread.run {
-      try await run(seed: seed, cheat: cheat) { try SimulatedRewinds($0, seed: seed) }
+      try await run(seed: seed, cheat: cheat, takesFirstCommand: takesFirstCommand) {
+        try SimulatedRewinds($0, seed: seed)
+      }
     }
   }
 
   /// - Parameter venue: gets the first version of the runbook.
   static func run(
-    seed: UInt64, cheat: Cheat? = nil, at venue: (RewindRunbook) throws -> any RewindVenue
+    seed: UInt64, cheat: Cheat? = nil, takesFirstCommand: Bool = false,
+    at venue: (RewindRunbook) throws -> any RewindVenue
   )
     async throws -> Report
   {
     var trial = try RewindTrial(seed: seed, cheat: cheat, at: venue)
+    trial.takesFirstCommand = takesFirstCommand
     do { try await trial.work() } catch { throw TestFailure("\(error)\n\(trial.report)") }
     trial.report.findings = trial.oracle.findings
     return trial.report
@@ -172,6 +180,7 @@ package struct RewindTrial {
 
   /// A command that waives something makes the oracles lenient, so it is the rarer choice.
   private mutating func choose(from open: [RewindCommand]) -> RewindCommand {
+    if takesFirstCommand { return open[0] }
     // Going back at every failure would leave few runs that end with what they have kept.
     let forward = open.filter { !$0.corrects }
     let open = forward.isEmpty || forward == open || choices.chance(1, in: 4) ? open : forward
@@ -207,7 +216,8 @@ package struct RewindTrial {
       return screen.says("isDeadEnd") ? nil : screen
     }
     let inputs = file.givenInputs.map { " --input \($0)=\($1)" }.sorted().joined()
-    let screen = try await type(RewindCommand("resume test --adopt --yes" + inputs))
+    let consent = takesFirstCommand ? "" : " --yes"
+    let screen = try await type(RewindCommand("resume test --adopt" + consent + inputs))
     guard screen.exit == .refused else { return screen }
     // The message for a name that was in use asks for another.
     if !screen.says("point of no return"), !screen.says("nameTaken"), !old.rollsBack {
