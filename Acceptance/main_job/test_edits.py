@@ -196,7 +196,7 @@ def test_the_first_command_takes_the_correction_past_the_canary(desk):
       step others { run `echo "$pool" > others` rollback `rm others` }"""
     fail_at_the_gate(desk, steps)
     screen = desk.reprise("resume", "--input=pool=500", status=75)
-    assert "pass watch without a new check" in " ".join(screen.split())
+    assert "keep canary as it ran, and repeat watch" in " ".join(screen.split())
     desk.reprise(*choices(screen)[0], status=1)
     assert (text(desk, "canary"), text(desk, "others")) == ("500", None)
 

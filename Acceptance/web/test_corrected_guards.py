@@ -68,12 +68,13 @@ class CorrectedGuards(ServedTest):
         self.place.reprise(*CORRECT, "--rerun=cap", status=1)
         self.assertFalse(self.file("paid").exists())
 
-    def test_a_skipped_change_does_not_start_late(self):
-        wipe = 'step safe { check `true` } step wipe { run `rm open` no rollback "a test" }'
-        self.stop_at_gate(f"{COUNT} phase reset when rows > 100 {{ {wipe} }} {GATE} {PAY}")
-        self.assertIn("--accept reset", self.place.reprise(*CORRECT, "--rerun=count", status=None))
-        self.place.reprise(*CORRECT, "--rerun=count", "--accept=reset")
-        self.assertTrue(self.file("open").exists())
+    def test_a_skipped_change_starts_as_in_a_fresh_run_unless_it_is_accepted(self):
+        wipe = 'step safe { check `true` } step wipe { run `touch wiped` no rollback "a test" }'
+        for accepted in ([], ["--accept=reset"]):
+            self.place = Place(self)
+            self.stop_at_gate(f"{COUNT} phase reset when rows > 100 {{ {wipe} }} {GATE} {PAY}")
+            self.place.reprise(*CORRECT, "--rerun=count", *accepted)
+            self.assertEqual(self.file("wiped").exists(), not accepted)
 
     def test_a_requirement_that_was_underway_is_repeated(self):
         self.kill_during_requirement(amount=5)

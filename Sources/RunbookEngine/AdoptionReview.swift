@@ -226,6 +226,7 @@ package struct AdoptionReview: Sendable {
     for task in tasks {
       let renamed = StepRenaming(names: adoption.renamed)(task.id)
       let isTakenBack = takenBack.contains(task.id.instance)
+      lazy var goesOn = changesOnlyIterations && task.id.host.map(removed.contains) != true
       switch outlasting.contains(task.id) ? .ran : standing(task, isGone: isGone, isTakenBack: isTakenBack) {
       case .polling where task.isAskingUndo:
         if changesOnlyChecks { isKept = true } else { problems.append(.underway(task.id)) }
@@ -242,8 +243,9 @@ package struct AdoptionReview: Sendable {
         }
       // Accepting a step that the difference lists is no mistake, even if nothing depends on it.
       case .free: if task.isUndoneWell { used.formUnion(accepted.filter { $0.fits(task.id) }) }
-      case .underway where changesOnlyIterations && task.id.host.map(removed.contains) != true: isKept = true
+      case .underway where goesOn && !startsAgain(task.id): isKept = true
       case .underway: problems.append(.underway(task.id))
+      case .inDoubt where goesOn && !isNamed(task.id, isGone: false): isKept = true
       case .inDoubt: if !isNamed(task.id, isGone: isGone) { problems.append(.inDoubt(task.id)) }
       // Its code has yet to run.
       case .ran where !isGone && state.index.step(step)?.rollbackBlock != nil && !startsAgain(task.id):

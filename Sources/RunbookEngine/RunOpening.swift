@@ -213,13 +213,7 @@ package struct RunOpening: Sendable {
   }
 
   private mutating func adopt(_ adoption: Adoption, _ opener: Opener) {
-    let entered = Divergence.renamedPhases(of: state, by: adoption)
-    let before = state
-    record(.adopted(adoption), opener)
-    for loop in before.iterations.keys.sorted(by: { "\($0)" < "\($1)" }) {
-      if let event = EditedLoop(loop, from: before, to: state).event { record(event, opener) }
-    }
-    for phase in entered { record(.scopeEntered(phase), opener) }
+    for event in state.events(adopting: adoption) { record(event, opener) }
   }
 
   private mutating func takeOver(_ opener: Opener, only: [String]? = nil) {

@@ -94,7 +94,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 77
+  static let caseCount = 78
 
   private static let runs: [Event] =
     [

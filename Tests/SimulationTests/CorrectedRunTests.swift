@@ -84,9 +84,11 @@ struct CorrectedRunTests {
     let finished = await run.state.tasks(where: \.hasSucceeded).map(\.id)
     let again = rerun.filter { !TaskName($0).fitting(finished).isEmpty }
     let first = try await run.correction(text, hosts: hosts, rerun: again)
-    let accepted = first.isSettled ? [] : try #require(first.offer.keeping?.accepted, "\(first.problems)")
+    let accepted =
+      first.isSettled ? [] : try #require(first.offer.keeping?.accepted, "\(first.problems)")
     var options = ResumeOptions()
-    options.correction = try await run.correction(text, hosts: hosts, rerun: again, accept: accepted)
+    options.correction = try await run.correction(
+      text, hosts: hosts, rerun: again, accept: accepted)
     (options.rerun, options.accepted) = (again.map { TaskName($0) }, accepted.map { TaskName($0) })
     return try await ending(run, options)
   }

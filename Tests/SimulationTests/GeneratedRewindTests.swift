@@ -21,6 +21,17 @@ struct GeneratedRewindTests {
     }
   }
 
+  /// In turn: a renamed phase whose `when` a second correction made false, a begun phase that was rolled back unasked, and
+  /// an overridden guard that was not named.
+  @Test(arguments: [3768, 3416, 4779] as [UInt64])
+  func onceFoundAFaultInKeeping(seed: UInt64) async throws { try await onceFoundAFault(seed: seed) }
+
+  /// A host was added to a `rolling` in which an action was in doubt, and no way out was offered.
+  @Test func onceRefusedAnAddedHost() async throws {
+    let report = try await RewindTrial.run(seed: 312, takesFirstCommand: true)
+    #expect(report.findings.isEmpty, "\(report)")
+  }
+
   /// In turn: a new `start` after an old `stop`, an accepted file without its `apply`, two batches out of service, advice
   /// that is refused, twice a change that is undone with the rollback of a later version, an accepted rollback without its
   /// `apply`, a file corrected during its upload, an edit that contradicts what a rewind keeps, and an alternative that

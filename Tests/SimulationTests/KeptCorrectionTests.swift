@@ -186,6 +186,26 @@ struct KeptCorrectionTests {
     #expect(world.log.last == "canary 3@local")
   }
 
+  @Test(arguments: [true, false])
+  func aBegunPhaseWhoseConditionIsNowFalseMustBeNamed(hasApprover: Bool) async throws {
+    func text(_ amount: Int) -> String {
+      """
+      input amount = \(amount)
+      phase small when amount <= 100 {
+        step a { run `a` rollback `-a` } \(Self.gate) step pay { run `pay $amount` rollback `-pay` }
+      }
+      \(hasApprover ? #"phase big when amount > 100 { step go { confirm "Pay?" by "dba" } }"# : "")
+      """
+    }
+    let run = try await stopped(text(5))
+    let review = try await run.correction(text(900))
+    #expect(!review.isSettled && review.offer.keeping?.unwanted == ["small"])
+    let named = try await run.correction(text(900), accept: ["small"])
+    let end = try await run.resume(named, accept: ["small"])
+    #expect(end == .ended(hasApprover ? .failed : .succeeded))
+    #expect(world.log.contains("pay 900@local") != hasApprover)
+  }
+
   @Test func aRollbackDrainsAgainWithTheValueThatTheDrainHad() async throws {
     func text(_ pool: String) -> String {
       """

@@ -60,7 +60,11 @@ struct KeptDrainTests {
     #expect(try await run.drive(ResumeOptions(without: ["db2"])) == .stopped(.inDoubt))
     #expect(world.log.filter { $0.hasSuffix("@local") } == ["drain db1 db2@local"])
     var options = ResumeOptions()
-    if isUndone { options.rerun = [TaskName("drain")] } else { options.skippedRollbacks = [TaskName("drain")] }
+    if isUndone {
+      options.rerun = [TaskName("drain")]
+    } else {
+      options.skippedRollbacks = [TaskName("drain")]
+    }
     #expect(try await run.drive(options) == .ended(.succeeded))
     #expect(world.log.count { $0.hasPrefix("enable") } == (isUndone ? 2 : 1))
     #expect(await run.state.hostsLeftBehind.first?.changed.isEmpty == isUndone)

@@ -94,6 +94,23 @@ struct MissedStepTests {
     #expect(end == .ended(.failed) && world.log == [])
   }
 
+  @Test func aFailureUnderALimitLetsNoChangeOvertakeTheOtherHosts() async throws {
+    let run = try world.simulate(
+      """
+      on failure continue step go { confirm "Go on?" }
+      step backup on db { run `backup` no rollback "a test" } step drop { run `drop` no rollback "a test" }
+      """)
+    _ = try await run.drive()
+    world.fail("backup@db2")
+    var options = ResumeOptions(approving: ["go"])
+    options.only = ["db2"]
+    _ = try await run.drive(options)
+    #expect(world.log == ["backup@db2"])
+    world.fail()
+    _ = try await run.drive()
+    #expect(Set(world.log.dropFirst().prefix(2)) == ["backup@db1", "backup@db3"])
+  }
+
   @Test func aWaiverFollowsItsStepThroughARename() async throws {
     let rest =
       #"step first { run `first` point of no return "a test" } step go { confirm "Go on?" } "#

@@ -233,7 +233,8 @@ struct ProposalTests {
     world.fail("open@local")
     try #require(try await run.drive() == .ended(.failed))
     world.fail()
-    _ = try await run.resume(run.correction(body(900), hosts: 3, rerun: ["count"]), rerun: ["count"])
+    _ = try await run.resume(
+      run.correction(body(900), hosts: 3, rerun: ["count"]), rerun: ["count"])
     #expect(world.log == ["small@local"])
     _ = try await run.drive(ResumeOptions(overriding: [.skippedGuard]))
     #expect(world.log == ["small@local", "pay 900@local"])

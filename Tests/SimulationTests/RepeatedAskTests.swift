@@ -57,10 +57,10 @@ struct RepeatedAskTests {
   }
 
   @Test(arguments: [true, false])
-  func skipsTheRestOfAPhaseThatHasBegun(isRerun: Bool) async throws {
+  func stopsAPhaseThatHasBegun(isRerun: Bool) async throws {
     let rest =
       "phase p when days > 0 { step prepare { run `prepare` rollback `-` } \(Self.pause) \(Self.wipe) }"
-    #expect(try await answer(rest, first: "3", then: "0", isRerun: isRerun) == .ended(.succeeded))
+    #expect(try await answer(rest, first: "3", then: "0", isRerun: isRerun) == .ended(.failed))
     #expect(world.log == ["prepare@local"])
   }
 
@@ -102,22 +102,15 @@ struct RepeatedAskTests {
     #expect(world.log == ["prepare@local", "wipe two@local"])
   }
 
-  @Test func skipsTheRestOfAPhaseWhoseConditionIsDerivedFromIt() async throws {
+  @Test func stopsAPhaseWhoseConditionIsDerivedFromIt() async throws {
     world.answer("some 3", "true")
     world.answer("some 0", "false")
     let rest = """
       step judge { output ok: bool from `some $days` }
       phase p when ok { step prepare { run `prepare` rollback `-` } \(Self.pause) \(Self.wipe) }
       """
-    #expect(try await answer(rest, first: "3", then: "0", isRerun: true) == .ended(.succeeded))
-    #expect(world.log == ["prepare@local"])
-  }
-
-  @Test func stopsAPhaseThatHasATemporaryChangeInEffect() async throws {
-    let drain = "step drain { run `drain` rollback at end `-drain` }"
-    let rest = "phase p when days > 0 { \(drain) \(Self.pause) \(Self.wipe) }"
     #expect(try await answer(rest, first: "3", then: "0", isRerun: true) == .ended(.failed))
-    #expect(world.log == ["drain@local"])
+    #expect(world.log == ["prepare@local"])
   }
 
   @Test func letsAPhaseFinishThatHasMadeItsOwnConditionFalse() async throws {

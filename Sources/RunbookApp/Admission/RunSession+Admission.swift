@@ -28,7 +28,8 @@ extension RunSession {
       return true
     }
     if case .laterRuns(let later) = obstacle, agrees(later), let time = opening.facts.last?.time {
-      opening.record(opening.state.deciding(.overridden(.laterRuns, by: Person.current.description), at: time))
+      opening.record(
+        opening.state.deciding(.overridden(.laterRuns, by: Person.current.description), at: time))
       return true
     }
     if Person.isStandby { await leave(.blackout(obstacle.blackout)) }

@@ -346,7 +346,7 @@ extension RunState {
   }
 
   /// The phases with a `when` around the place that have work left, as nodes.
-  fileprivate func phasesUnderway(around place: Instance) -> Set<Int> {
+  func phasesUnderway(around place: Instance) -> Set<Int> {
     Set(
       index.ancestry(of: place).compactMap { scope in
         guard let node = index.node(named: scope.path), case .sequence(_, _?, _) = index[node].kind,

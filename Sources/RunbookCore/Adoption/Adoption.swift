@@ -35,6 +35,13 @@ package struct Adoption: Codable, Hashable, Sendable {
 }
 
 extension RunState {
+  /// The adoption, followed by the events that fit the run's loops and renamed phases to it.
+  package func events(adopting adoption: Adoption) -> [Event] {
+    let after: RunState = assuming([.adopted(adoption)])
+    return [.adopted(adoption)] + iterations.keys.inFixedOrder.compactMap { EditedLoop($0, from: self, to: after).event }
+      + Divergence.renamedPhases(of: self, by: adoption).map(Event.scopeEntered)
+  }
+
   /// Whether a resolved group is still valid: it comes from the same output, and no writer of that is rerun.
   func isStillFound(_ id: GroupID, _ before: Plan, _ rerun: Set<StepPath>) -> Bool {
     guard let selection = plan.group(id)?.selection, selection == before.group(id)?.selection else {

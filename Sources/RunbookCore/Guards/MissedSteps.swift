@@ -56,7 +56,7 @@ extension RunState {
     return Set(
       Dictionary(grouping: failed, by: \.id.instance).values.flatMap {
         obstacles(to: ($0.first(where: \.hasFailedToStart) ?? $0[0]).id)
-      })
+      } + failed.compactMap { FileReaders(self).recheck(of: $0.id) })
   }
 
   /// An override waives only the steps that the operator was shown. At the start of a run, it waives all guards that

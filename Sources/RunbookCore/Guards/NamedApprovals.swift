@@ -59,7 +59,8 @@ struct NamedApprovals {
     let left: [TaskState] = earlier.filter { $0.id.instance != own }
     open += left.filter { $0.outcome == nil && $0.endOrder != nil }.map(\.id)
     // One yes is enough for a whole loop, because the approver has seen the whole proposal.
-    if tasks.contains(where: { $0.confirmedBy != nil && $0.knownEdits == state.proposalEdits.count }) {
+    if tasks.contains(where: { $0.confirmedBy != nil && $0.knownEdits == state.proposalEdits.count }
+    ) {
       return
     }
     let approved: [TaskID] = left.filter { $0.outcome == .done && $0.confirmedBy != nil }.map(\.id)
@@ -79,6 +80,9 @@ struct NamedApprovals {
     let narrowing: Narrowing = Narrowing(state)
     guard state.lastCorrection > 0, !narrowing.isRuledOutByInputs(question) else { return false }
     if isUndecidedInEarlierBatch(own) { return true }
+    let isConditional: Bool = index.ids(around: question.path).contains { index[$0].when != nil }
+    // The change is in a phase that goes on although its `when` is false, perhaps in favor of the question's.
+    if isConditional, state.selects(nil, for: change) == false { return true }
     let first: Instance = Instance(own.path, batch: own.batch.map { _ in 1 })
     // A fresh run might not come to this change at all, but to a rival that lies behind the question.
     let mayComeFirst: Bool =

@@ -5,6 +5,8 @@ extension RunState {
     switch event {
     // Those releases wrote events of their own for what followed from another answer.
     case .answered: []
+    // They did not name a guard whose failure was overridden.
+    case .taskEnded: []
     case .adopted(let adoption): (adjustments(for: event) ?? []) + readsOvertaken(by: adoption)
     default: adjustments(for: event) ?? []
     }

@@ -80,7 +80,8 @@ package struct CorrectionLedger: Codable, Sendable {
     case .tasks(.mix, let ids): mixed.formUnion(ids)
     case .places(.keep, let places): outdatedDecisions.formUnion(places)
     case .places(.forget, let places): outdatedDecisions.subtract(places)
-    case .remainder(let ids, let reason): note(ids.map { Remainder(task: $0, cause: .beforeRewind(reason)) })
+    case .remainder(let ids, let reason):
+      note(ids.map { Remainder(task: $0, cause: .beforeRewind(reason)) })
     case .edited(let rollbacks, let definitions):
       editedRollbacks.formUnion(rollbacks)
       editedDefinitions.formUnion(definitions)

@@ -37,6 +37,8 @@ package struct CorrectionOffer: Sendable {
     package var guardsPassed: [StepPath] = []
     /// The finished reads, guards and questions that are done again.
     package var repeated: [StepPath] = []
+    /// The phases that are finished although their `when` does not hold any more.
+    package var unwanted: [String] = []
     /// Nothing that is finished differs.
     package var isExact: Bool = false
 

@@ -19,6 +19,8 @@ package struct Keeping: Sendable {
   package private(set) var repeated: [TaskID] = []
   /// The alternatives with a guard that the run might now take, if another had not made changes.
   package private(set) var bypassed: [Instance] = []
+  /// The phases that have made changes and have work left, although their edited `when` does not hold.
+  package private(set) var unwanted: [Instance] = []
   /// The `for` loops that have made changes, and whose list is read again.
   package private(set) var outdatedLoops: [Instance] = []
 
@@ -39,6 +41,8 @@ package struct Keeping: Sendable {
   /// The places that are forgotten with all that is in them.
   private var cleared: Set<Instance> = []
   private var forgotten: Set<Instance> = []
+  /// The phases with changes whose `when` is decided again. The run stops there if it has become false.
+  private var doubted: [Instance] = []
   private var reopened: [TaskID] = []
   private var dropped: [TaskID] = []
   private var overtaken: [TaskID] = []
@@ -50,7 +54,7 @@ package struct Keeping: Sendable {
     let all: [Adjustment] = [
       .tasks(.reopen, reopened), .tasks(.repeatLater, overtaken), .places(.forget, places),
       .places(.forgetRollback, places.filter { state.rollbacks[$0] != nil }),
-      .tasks(.drop, dropped), .tasks(.keep, outdated),
+      .tasks(.drop, dropped), .tasks(.keep, outdated), .places(.keep, doubted),
     ]
     return all.filter { !$0.isEmpty }
   }
@@ -90,7 +94,8 @@ package struct Keeping: Sendable {
   private mutating func decide(from stretch: Stretch) {
     let places: [String: [Instance]] = Dictionary(grouping: reached.inFixedOrder, by: \.path)
     // A change that is repeated in place gets the guards that it had the first time, unless a kept one comes later.
-    let again: [Instance] = stretch.starts.isEmpty ? [] : rerun.filter(changes.contains).map(\.instance)
+    let again: [Instance] =
+      stretch.starts.isEmpty ? [] : rerun.filter(changes.contains).map(\.instance)
     let afterRerun: Stretch = Stretch(from: again, in: index)
     let kept: StandingChanges = again.isEmpty ? changes : StandingChanges(in: state, but: rerun)
     // Writers come before their readers, so one walk is enough.
@@ -114,22 +119,27 @@ package struct Keeping: Sendable {
   private mutating func visit(_ place: Instance, of node: PlanIndex.Node, isRedecided: Bool) {
     let isStep: Bool = index.step(place.path) != nil
     let isEdited: Bool = edited.contains(place) && (!isStep || state.isSkipped(place))
-    guard isRedecided || isEdited, !isAccepted(TaskID(place.path, batch: place.batch)),
-      !settlesAlternative(around: place), !state.isTakenBack(place)
+    guard isRedecided || isEdited, !settlesAlternative(around: place), !state.isTakenBack(place)
     else { return }
+    let isKept: Bool = isAccepted(TaskID(place.path, batch: place.batch))
     if !changes.areInside(place) {
+      if isKept { return }
       // The adoption decides about an edited skip, since it knows what the edit has left as it was.
       return isRedecided || !state.isSkipped(place) ? clear(place) : renew(place)
     }
     if let loop = node.loop {
       if loop.items != nil, state.iterations[place] != nil { outdatedLoops.append(place) }
     } else if isStep {
-      if tasks[place]?.contains(where: { $0.hasSucceeded && $0.isTouched }) != true {
+      if !isKept, tasks[place]?.contains(where: { $0.hasSucceeded && $0.isTouched }) != true {
         forgotten.insert(place)
       }
-    } else if !state.readsLastingOutput(node) {
-      // The phase's own changes may have made a `lasting` output turn against it.
-      forgotten.insert(place)
+    } else if state.phasesUnderway(around: place).contains(node.id) {
+      if isEdited {
+        unwanted.append(place)
+      } else if !isKept {
+        forgotten.insert(place)
+        doubted.append(place)
+      }
     }
   }
 
@@ -146,7 +156,12 @@ package struct Keeping: Sendable {
       guard isNamed || isDue && !isAccepted(task.id), !settlesAlternative(around: place),
         !state.isTakenBack(place)
       else { continue }
-      renew(place)
+      if step.askedValue == nil {
+        renew(place)
+      } else if isNamed {
+        // What follows from another answer is decided when that is given. A loop must be refused in advance.
+        outdatedLoops += Keeping(afterNewAnswerTo: task.id, in: state).outdatedLoops
+      }
       if task.hasSucceeded {
         reopened.append(task.id)
       } else if task.outcome == nil, task.phase != .toCome {
@@ -160,7 +175,9 @@ package struct Keeping: Sendable {
     let ancestry: [Instance] = index.ancestry(of: place)
     for (block, alternative) in zip(ancestry, ancestry.dropFirst())
     where index.node(named: alternative.path).map(index.isAlternative) == true {
-      if !changes.areInside(block), !state.isTakenBack(block) {
+      if !changes.areInside(block), !state.isTakenBack(block),
+        !isAccepted(TaskID(place.path, batch: place.batch))
+      {
         clear(block)
         return true
       }
@@ -217,7 +234,7 @@ package struct Keeping: Sendable {
     forgotten.subtract(state.questions.map(\.instance).filter(isAskedRegardless))
     for task in state.tasks.values
     where forgotten.contains(task.id.instance) && !changes.areInside(task.id.instance) {
-      if isAccepted(task.id) || isGone(task.id) { continue }
+      if isAccepted(task.id) || isGone(task.id) && !task.outputsSet.isEmpty { continue }
       if state.isWorking(task) { overtaken.append(task.id) } else { dropped.append(task.id) }
     }
     let gone: Set<TaskID> = Set(dropped)
@@ -255,7 +272,9 @@ private struct StandingChanges: Sendable {
   init(in state: RunState, but others: Set<TaskID> = []) {
     index = state.index
     let all: [TaskID] = state.tasks { task in
-      guard let step = state.index.step(task.id.step), !others.contains(task.id) else { return false }
+      guard let step = state.index.step(task.id.step), !others.contains(task.id) else {
+        return false
+      }
       return step.changesHost
         ? task.isTouched || state.mayBeActing(task) || task.attemptsBeforeRerun > 0
         : (step.canBeUndone || step.isChange) && task.needsRollback(of: step)

@@ -106,6 +106,8 @@ extension RunState {
     case .attemptStarted(let id, let attempt)
     where attempt.purpose == .rollback && corrections.hasKept:
       all = MixedRollback(of: id, in: self) == nil ? [] : [.tasks(.mix, [id])]
+    case .taskEnded(let id, .accepted) where FileReaders(self).isRecheckWaived(id):
+      all = [.tasks(.keep, [id])]
     case .answered(let id, let name, let value, _)
     where outputs[slot(of: name, by: id)] ?? value != value:
       all = Keeping(afterNewAnswerTo: id, in: self).adjustments

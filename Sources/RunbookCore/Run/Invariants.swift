@@ -4,7 +4,8 @@ extension RunState {
   /// The first invariant that does not hold; nil if all do.
   package var brokenInvariant: String? {
     let invariants: KeyValuePairs<String, Bool> = [
-      "an attempt in flight is the last one of a task that the run has": inFlight.allSatisfy { key in
+      "an attempt in flight is the last one of a task that the run has": inFlight.allSatisfy {
+        key in
         attempts[key].flatMap { tasks[$0.task] }?.attempts.last == key
       },
       "a task's attempts are its own": tasks.values.allSatisfy { task in
@@ -20,8 +21,11 @@ extension RunState {
       "no phase is both entered and skipped": enteredScopes.isDisjoint(with: leftOutScopes),
       "only a task that the run has is made again for a rollback": reinstated.allSatisfy(
         tasks.contains),
-      "a run that has succeeded has no attempt in flight, and no rewind": outcome != .succeeded
-        || inFlight.isEmpty && corrections.rewind == nil && corrections.pendingAdoption == nil,
+      "a run that has succeeded has no rewind, and no attempt in flight on its hosts": outcome
+        != .succeeded
+        || inFlight.compactMap { attempts[$0]?.task }.allSatisfy { isLeftBehind($0) }
+          && corrections.rewind == nil && corrections.pendingAdoption == nil
+        ,
     ]
     return invariants.first { !$0.value }?.key
   }

@@ -8,18 +8,18 @@ extension RunState {
   /// host failed in it, or its rollback has stopped.
   package var owedAtEnd: [TaskID] {
     if index.nodes.allSatisfy(\.undoneAtEnd.isEmpty) { return [] }
-    return tasks.values.filter(isOwedAtEnd).map(\.id).sorted { $0.description < $1.description }
+    return tasks.values.filter { task in
+      guard let step = index.step(task.id.step), step.isUndoneAtEnd ?? false else { return false }
+      return task.undo == .none && !isLeftBehind(task.id)
+        && task.needsRollback(of: step)
+    }.map(\.id).sorted { $0.description < $1.description }
   }
 
-  /// One that a block would never take back, if it were skipped now that it is decided again.
-  func temporaryChange(inEffectIn block: Instance) -> TaskID? {
-    guard index.hasTemporaryChanges, let node = index.node(named: block.path) else { return nil }
-    return tasks(in: node, block).first { tasks[$0].map(isOwedAtEnd) == true }
-  }
-
-  private func isOwedAtEnd(_ task: TaskState) -> Bool {
-    guard let step = index.step(task.id.step), step.isUndoneAtEnd ?? false else { return false }
-    return task.undo == .none && !isLeftBehind(task.id) && task.needsRollback(of: step)
+  /// A change that would stay half done if this phase, which `Keeping` has decided again, were skipped now.
+  func keptChange(inRedecided phase: Instance) -> TaskID? {
+    guard corrections.outdatedDecisions.contains(phase), let node = index.node(named: phase.path)
+    else { return nil }
+    return tasks(in: node, phase).first { tasks[$0].map(mayHaveChangedHost) == true }
   }
 
   /// Tasks whose `apply` (of a phase or a step) has not succeeded since a file action ran. Only the hosts
@@ -74,12 +74,14 @@ extension RunState {
 
   /// The attempt that a decision is about. A later one may have been stopped by `unless` before its action.
   package func attemptInDoubt(of task: TaskState) -> AttemptState? {
-    (task.undo == .none ? lastAction(of: task.id) : nil) ?? task.attempts.last.flatMap { attempts[$0] }
+    (task.undo == .none ? lastAction(of: task.id) : nil)
+      ?? task.attempts.last.flatMap { attempts[$0] }
   }
 
   /// The outputs that an action in doubt was to print.
   package func unreadOutputs(of task: TaskState) -> [String] {
-    let outputs: [OutputDeclaration] = task.undo == .none ? index.step(task.id.step)?.outputs ?? [] : []
+    let outputs: [OutputDeclaration] =
+      task.undo == .none ? index.step(task.id.step)?.outputs ?? [] : []
     return outputs.filter { $0.source == nil && !task.outputsSet.contains($0.name) }.map(\.name)
   }
 
@@ -104,6 +106,9 @@ extension RunState {
   /// Whether a failure in the scope keeps its `on failure rollback` from starting.
   func holdsRollback(of node: Int, _ scope: Instance) -> Bool {
     tasks(in: node, scope).contains(where: awaitsOperator)
+      || corrections.outdatedDecisions.contains {
+        steps[$0]?.failure != nil && index.encloses(scope, $0)
+      }
   }
 
   /// The tasks that have left processes running, with those processes.

@@ -182,6 +182,7 @@ package struct RunState: Sendable {
       retireAttempts(of: id)
       if tasks[id]?.isTouched != true { parts.corrections.noteReading(by: id) }
       if outcome == .abandoned { loseOutputs(of: id) }
+      adjust(adjustments, at: time)
       // An upload to this machine counts only now: it has read its own file when it started.
       if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer != nil {
         parts.proposalLedger.noteLocalAction()

@@ -68,13 +68,18 @@ struct BlockScheduler {
     // Its steps will be abandoned, and the condition may read what they never set.
     if Participation(at: instance, in: pass.state) == .deserted { return nil }
     guard mayStart, !pass.gate.isHeld else { return .idle }
-    switch pass.state.decide(when, environment: environment, at: instance) {
+    let change = pass.state.keptChange(inRedecided: instance)
+    // The phase's own changes may have turned a `lasting` output against it, so those count as its changes saw them.
+    let verdict =
+      change.flatMap { pass.state.asSeen(by: $0) }?.decide(when, environment: environment, at: instance)
+      ?? pass.state.decide(when, environment: environment, at: instance)
+    switch verdict {
     case .success(true):
       pass.record(.scopeEntered(instance))
       return nil
     case .success(false):
-      if let change = pass.state.temporaryChange(inEffectIn: instance) {
-        let reason = "`when \(when.text)` no longer holds, but `\(change.step)` is still in effect there"
+      if let change {
+        let reason = "`when \(when.text)` no longer holds, but `\(change.step)` has already run"
         pass.record(.stepFailed(instance, .notStarted(reason)))
         return .failed
       }

@@ -39,7 +39,7 @@ enum StepScheduler {
     if results.contains(.failed) {
       // Let the remaining hosts run before the step fails: the tasks of a step belong together.
       if results.contains(.idle), mayStart, pass.gate.blockingHosts(in: pass.state).isEmpty,
-        pass.state.owner.only == nil
+        pass.state.owner.only == nil || pass.state.index.isPassedOnFailure(step)
       {
         return .idle
       }
@@ -160,5 +160,12 @@ enum StepScheduler {
       if !Participation(of: id, in: pass.state).isGone { pass.reopen(id) }
     }
     return run(step, node: node, batch: instance.batch, mayStart: true, &pass)
+  }
+}
+
+extension PlanIndex {
+  /// Whether later steps would start after a failure of this one, and so overtake the hosts that `resume --limit` defers.
+  fileprivate func isPassedOnFailure(_ step: Step) -> Bool {
+    step.onFailure == .continue || ids(around: step.path).contains { self[$0].continuesOnFailure }
   }
 }

@@ -16,10 +16,6 @@ extension RunState {
     ).subtracting([step.path])
   }
 
-  func readsLastingOutput(_ node: PlanIndex.Node) -> Bool {
-    writers(deciding: node).contains { index.step($0)?.isLastingDiscovery == true }
-  }
-
   /// Whether a condition has kept the run from entering the step or phase.
   func isSkipped(_ place: Instance) -> Bool {
     leftOutScopes.contains(place) || steps[place]?.isLeftOut == true

@@ -70,7 +70,7 @@ package struct CorrectionReview: Sendable {
     (self.wish, self.person) = (wish, person)
     let due = given.corrections.awaitsAdoption ? given.corrections.pendingAdoption : nil
     let state = given.assuming(
-      (due.map { [Event.adopted($0)] } ?? []) + given.abandoning(wish.without, by: person)
+      (due.map(given.events(adopting:)) ?? []) + given.abandoning(wish.without, by: person)
         + given.scopesToReopen.map(Event.scopeReopened))
     offer = CorrectionOffer(state)
     offer.changedFiles = changedFiles
@@ -185,7 +185,8 @@ extension AdoptionReview {
     self.init(
       state, plan: edit.plan, binding: edit.binding, sources: edit.sources,
       inventory: edit.inventory,
-      rerun: rerun, accepted: accepted, uploads: uploads, isRewound: isRewound, like: other, by: edit.by)
+      rerun: rerun, accepted: accepted, uploads: uploads, isRewound: isRewound, like: other,
+      by: edit.by)
     note(edit.provenance)
   }
 }

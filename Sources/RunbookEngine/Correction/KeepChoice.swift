@@ -24,9 +24,11 @@ struct KeepChoice {
     if state.rollbacks[Instance("")] == nil {
       outdated = Stretch(from: places.subtracting(pending), in: state.index).starts
     }
-    let bypassed = (review.keeping?.bypassed ?? []).map { TaskID($0.path, batch: $0.batch) }
+    let blocks = (review.keeping.map { $0.bypassed + $0.unwanted } ?? []).map {
+      TaskID($0.path, batch: $0.batch)
+    }
     let repeated = Set(review.keeping?.repeated ?? [])
-    let needed = (others.filter { !repeated.contains($0) } + bypassed).withoutRepeats
+    let needed = (others.filter { !repeated.contains($0) } + blocks).withoutRepeats
     let open = needed.filter { id in
       ((state.tasks.contains(id) ? wish.rerun : []) + wish.accepted).meaning([id], in: state)
         .isEmpty
@@ -68,6 +70,7 @@ struct KeepChoice {
       var keeping = CorrectionOffer.Keeping(
         rerun: rerun.withoutRepeats, accepted: accepted.withoutRepeats, mixed: mixed)
       keeping.repeated = (complete.keeping?.repeated ?? []).map(\.step).withoutRepeats
+      keeping.unwanted = (complete.keeping?.unwanted ?? []).map(\.path).withoutRepeats
       describe(&keeping, in: stretch, complete.state)
       let renaming = StepRenaming(names: complete.adoption.renamed)
       for id in state.reopenable
@@ -93,7 +96,7 @@ struct KeepChoice {
     // Outside the stretch, a name that is needed stands for a skipped guard, or for one behind a point of no return.
     let named = unnamed.filter { $0.isGone || !state.rollbacks.isEmpty }.flatMap(\.tasks)
     for path in (finished + named).filter({ again.meaning([$0], in: state).isEmpty }).map(\.step)
-      .withoutRepeats
+      .withoutRepeats where !keeping.unwanted.contains(path)
     {
       let guards = state.index.guards(in: Instance(path))
       if guards.isEmpty {

@@ -93,7 +93,8 @@ struct RewindChoice {
     let first = AdoptionReview(state, edit.adoption, isRewound: true, like: edit)
     if first.undecided.isEmpty { return first }
     return AdoptionReview(
-      state, edit.adoption, accepted: first.undecided.map { TaskName($0.step) }, isRewound: true, like: first)
+      state, edit.adoption, accepted: first.undecided.map { TaskName($0.step) }, isRewound: true,
+      like: first)
   }
 
   /// The step or phase of `--rewind-to`; without a batch, in all of them.

@@ -74,7 +74,8 @@ extension OpenDoubt {
         words(
           "put \(others) back into service, and \(lost) as well",
           "remettre en service \(others), ainsi que \(lost)"),
-        words("you have put \(others) back yourself", "vous avez vous-même remis \(others) en service")
+        words(
+          "you have put \(others) back yourself", "vous avez vous-même remis \(others) en service")
       )
     case .unlessHolds:
       return (

@@ -124,6 +124,9 @@ package struct CorrectionChoice: Sendable {
             ? words("continue with the correction", "continuer avec la correction")
             : words("undo nothing", "ne rien défaire"),
           keep(way.stays),
+          clause(
+            way.unwanted, "finish ", " although its condition is now false",
+            "terminer, malgré sa condition devenue fausse, "),
           clause(way.repeated, "repeat ", "", "refaire "),
           clause(
             way.guardsPassed, "pass ", " without a new check", "passer sans nouveau contrôle "),

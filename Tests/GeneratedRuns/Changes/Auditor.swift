@@ -28,6 +28,8 @@ struct Auditor {
   private(set) var leftBehind: Set<Int> = []
   /// The values that each output has had.
   private(set) var told: [Int: Set<String>] = [:]
+  /// The values of the input with which each step has acted.
+  private var tags: [Int: Set<String>] = [:]
   /// Successes that have not been undone, and those that have.
   private(set) var standing: Set<Share> = []
   private(set) var undone: Set<Share> = []
@@ -218,7 +220,11 @@ struct Auditor {
     } else if step.isInRolling, !batch.contains(where: isSelected) {
       report(.departed, "\(execution): no host of its batch is in the run")
     }
-    if execution.version != step.version || execution.values["tag"] ?? model.input != model.input {
+    let tag = execution.values["tag"] ?? model.input
+    // A rollback makes a temporary change again with the value that it had.
+    let isAsBefore = step.undo == .atEnd && tags[step.id]?.contains(tag) == true
+    tags[step.id, default: []].insert(tag)
+    if execution.version != step.version || tag != model.input && !isAsBefore {
       report(.outdated, "\(execution): the run has adopted another version or input")
     }
     if !step.conditions.allSatisfy(hasEverHeld) {

@@ -19,7 +19,7 @@ package struct RewindTrial {
 
   /// What the operator or the hosts do without telling the oracle, which must then find it.
   package enum Cheat: CaseIterable, Sendable {
-    case overlooksClosingLines, rewindsSecretly, passesThePoint, undrainsByHand, acceptsSecretly
+    case overlooksClosingLines, rewindsSecretly, passesThePoint, undrainsByHand, overridesSecretly
     case losesRollbacks, neverChooses
 
     package var oracle: RewindFinding.Oracle {
@@ -28,7 +28,7 @@ package struct RewindTrial {
       case .rewindsSecretly: .unasked
       case .passesThePoint: .pointOfNoReturn
       case .undrainsByHand: .drain
-      case .acceptsSecretly: .requirement
+      case .overridesSecretly: .requirement
       case .losesRollbacks: .restored
       case .neverChooses: .deadEnd
       }
@@ -338,7 +338,7 @@ package struct RewindTrial {
   private func admitted(_ command: RewindCommand) throws -> RewindCommand {
     switch cheat {
     case .rewindsSecretly: try command.replacing("--rewind", with: "--adopt")
-    case .acceptsSecretly: try command.replacing("--accept", with: "--rerun")
+    case .overridesSecretly: try command.replacing("skipped-guard", with: "window")
     default: command
     }
   }

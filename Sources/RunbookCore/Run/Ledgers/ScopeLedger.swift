@@ -52,7 +52,9 @@ struct ScopeLedger: Codable, Sendable {
     for (scope, rollback) in rollbacks where rollback == .failed { rollbacks[scope] = .underway }
   }
 
-  mutating func forget(rollbacks scopes: [Instance]) { for scope in scopes { rollbacks[scope] = nil } }
+  mutating func forget(rollbacks scopes: [Instance]) {
+    for scope in scopes { rollbacks[scope] = nil }
+  }
 
   mutating func forget(files slots: [FileSlot]) { for slot in slots { files[slot] = nil } }
 
@@ -67,7 +69,8 @@ struct ScopeLedger: Codable, Sendable {
 
   mutating func add(_ host: Target, to step: Instance, at time: Timestamp) {
     let known = steps[step]
-    steps[step] = StepState(hosts: (known?.hosts ?? []) + [host], startedAt: known?.startedAt ?? time)
+    steps[step] = StepState(
+      hosts: (known?.hosts ?? []) + [host], startedAt: known?.startedAt ?? time)
   }
 
   mutating func append(batches: [[String]], to loop: Instance) {

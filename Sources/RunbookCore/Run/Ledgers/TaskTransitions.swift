@@ -282,7 +282,8 @@ extension TaskState {
       // Compare the files again: someone may have changed or fixed them since.
       if !isDecided { isCompared = false }
       return
-    case .inDoubt(.valueLost), .inDoubt(.actionUnfinished), .inDoubt(.undrainsLostHost), .inDoubt(.cancelled):
+    case .inDoubt(.valueLost), .inDoubt(.actionUnfinished), .inDoubt(.undrainsLostHost),
+      .inDoubt(.cancelled):
       return
     case .polling(_, let check): undo = .polling(since: now, check: check)
     case .settling(_, let doubt): undo = .settling(since: now, doubt)
