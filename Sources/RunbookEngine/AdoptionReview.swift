@@ -84,7 +84,7 @@ package struct AdoptionReview: Sendable {
         from: places, edited: divergence?.editedPlaces ?? [], rerun: again, accepted: accepted, removedHosts: removed, in: state)
       used = Set(rerun.meaning(keeping.repeated, in: state) + Self.fitting(accepted, from: places, in: state))
       problems = keeping.outdatedLoops.compactMap { state.index.node(named: $0.path).flatMap { state.index[$0].loop?.items } }
-        .map { .loop($0.name) }.withoutRepeats
+        .map { .listReadAgain($0.name) }.withoutRepeats
       (self.keeping, state) = (keeping, state.assuming(keeping.event, with: keeping.adjustments))
     }
     self.state = state
@@ -143,7 +143,7 @@ package struct AdoptionReview: Sendable {
       case .rolledBack(let name), .rollbackBlock(let name), .rolling(let name), .moved(let name), .redelegated(let name),
         .neverUndone(let name), .builtUpon(let name), .uncertainHosts(let name):
         name
-      case .underway, .inDoubt, .locks, .pointOfNoReturn, .loop, .nameTaken, .hostRenamed, .hostReplaced, .hostReturns, .noValue:
+      case .underway, .inDoubt, .locks, .pointOfNoReturn, .loop, .listReadAgain, .nameTaken, .hostRenamed, .hostReplaced, .hostReturns, .noValue:
         nil
       }
     }
@@ -244,6 +244,11 @@ package struct AdoptionReview: Sendable {
       // Accepting a step that the difference lists is no mistake, even if nothing depends on it.
       case .free: if task.isUndoneWell { used.formUnion(accepted.filter { $0.fits(task.id) }) }
       case .underway where goesOn && !startsAgain(task.id): isKept = true
+      // Only its values differ, so its answer can still be read before it starts again.
+      case .underway where state.corrections.toRepeat.contains(task.id) && PlanIndex(adoption.plan).step(step) == state.index.step(step)
+        && task.id.host.map(removed.contains) != true:
+        isKept = true
+        used.formUnion(rerun.meaning([task.id], in: state))
       case .underway: problems.append(.underway(task.id))
       case .inDoubt where goesOn && !isNamed(task.id, isGone: false): isKept = true
       case .inDoubt: if !isNamed(task.id, isGone: isGone) { problems.append(.inDoubt(task.id)) }
@@ -462,6 +467,8 @@ package enum AdoptionProblem: Hashable, Sendable {
   case pointOfNoReturn(StepPath)
   /// The `for` loop with this variable has started, and was changed or moved.
   case loop(String)
+  /// The `for` loop with this variable has made changes, and its list would be read again.
+  case listReadAgain(String)
   /// A step with results is in other loops, or has changed between this machine and hosts.
   case moved(StepPath)
   /// A step that has run would be delegated to another host, or to none.

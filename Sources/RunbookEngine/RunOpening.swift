@@ -350,6 +350,8 @@ package enum ResumeProblem: Error, Hashable, Sendable {
   case questionChanged(StepPath)
   /// The skipped place has a guard, and its condition reads an output of the step to rerun.
   case bypassesGuard(String, rerun: StepPath)
+  /// A `for` loop that has made changes has its list from the step to rerun.
+  case outdatesLoop(rerun: StepPath)
   /// `--rerun` names these finished changes, and needs `--yes`, or `--seen` with this mark.
   case repeatsChanges([TaskID], mark: String)
   /// The review of the edited runbook says why.

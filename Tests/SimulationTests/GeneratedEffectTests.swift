@@ -4,6 +4,12 @@ import Testing
 
 @Suite("Generated runs, judged by what their hosts look like in the end")
 struct GeneratedEffectTests {
+  /// A temporary change that a rollback had made again was undone with the output of its first attempt.
+  @Test func onceUndidARemadeChangeWithAnOldOutput() async throws {
+    let report = try await EffectTrial.run(seed: 5928)
+    #expect(report.findings.isEmpty, "\(report)")
+  }
+
   /// `make soak` goes on from here.
   @Test(arguments: 0..<4)
   func leaveTheHostsAsTheySay(part: UInt64) async throws {

@@ -155,7 +155,7 @@ struct KeptCorrectionTests {
     let run = try await stopped(Self.release(2))
     world.fail("fresh@local")
     let review = try await run.correction(Self.release(3), accept: ["fetch"])
-    #expect(review.offer.keeping?.repeated == ["room", "ready"])
+    #expect(review.offer.keeping?.repeated.map(\.step) == ["room", "ready"])
     #expect(try await run.resume(review, accept: ["fetch"]) == .ended(.succeeded))
     #expect(world.probes.contains("room 3@local") && world.log.last == "remove v1 81@local")
   }
@@ -204,6 +204,83 @@ struct KeptCorrectionTests {
     let end = try await run.resume(named, accept: ["small"])
     #expect(end == .ended(hasApprover ? .failed : .succeeded))
     #expect(world.log.contains("pay 900@local") != hasApprover)
+  }
+
+  @Test(arguments: [
+    "first of { phase a { ROOM LOOK } phase z { step none { output old from `none` } } } SWITCH",
+    "step size { output n: int from `count $v` } phase a when n > 0 { LOOK } SWITCH",
+    "phase quiet { step stop { run `stop` rollback at end `start` } ROOM LOOK }",
+  ])
+  func aReadBeforeAChangeKeepsItsValueInAnyBlock(shape: String) async throws {
+    func text(_ value: Int) -> String {
+      let steps = shape.replacing("ROOM", with: "step room { require `room $v` }")
+        .replacing("LOOK", with: #"step look { output old = "" from `current` }"#)
+        .replacing("SWITCH", with: "step switch { run `switch` rollback `-switch` }")
+      return
+        "input v = \(value) \(steps) \(Self.gate) step clean { run `remove $old` rollback `-` }"
+    }
+    for value in 1...2 { world.answer("count \(value)", "1") }
+    world.answer("current@local", inTurn: ["v1", "v2"])
+    let run = try await stopped(text(1))
+    let rerun = shape.contains("step size") ? ["size"] : []
+    let review = try await run.correction(text(2), rerun: rerun)
+    #expect(try await run.resume(review, rerun: rerun) == .ended(.succeeded))
+    #expect(world.log.last == "remove v1@local")
+  }
+
+  @Test(arguments: [true, false])
+  func aRolloutThatIsRepeatedInPlaceStopsAtItsFirstUnhealthyBatch(isCorrected: Bool) async throws {
+    func text(_ value: Int) -> String {
+      """
+      input v = \(value)
+      rolling db by 1 {
+        step drain on db { run `drain` rollback at end `-drain` }
+        step put on db { run `put $v` rollback `-put` }
+        step health on db { check `healthy` }
+      }
+      step look { check `look` } \(Self.gate)
+      """
+    }
+    let run = try await stopped(text(1), hosts: 3)
+    world.fail("healthy@db1")
+    let review = isCorrected ? try await run.correction(text(2), hosts: 3, rerun: ["put"]) : nil
+    let actions = try await world.actions { () async throws in
+      #expect(try await run.resume(review, rerun: ["put"]) == .ended(.failed))
+    }
+    #expect(actions == ["drain@db1", "put \(isCorrected ? 2 : 1)@db1"])
+  }
+
+  @Test(arguments: ["slow read", "slow read $v"])
+  func aReadThatWasUnderwayIsReadAgain(code: String) async throws {
+    func text(_ value: Int) -> String {
+      """
+      input v = \(value) step put { run `put $v` rollback `-put` }
+      step read { output seen from `\(code)` } step use { run `use $seen` rollback `-use` }
+      """
+    }
+    let (world, run) = try await Simulation.killed(
+      {
+        let world = ChangingWorld()
+        return (world, try world.simulate(text(1), hosts: 2))
+      },
+      after: { if case .attemptStarted(let id, _) = $0 { id.step == "read" } else { false } })
+    for probe in ["slow read", "slow read 2"] { world.answer(probe, "new") }
+    let review = try await run.correction(text(2), rerun: ["put"])
+    #expect(try await run.resume(review, rerun: ["put"]) == .ended(.succeeded))
+    #expect(world.log == ["put 1@local", "put 2@local", "use new@local"])
+    #expect(await run.state.tasks[TaskID("read")]?.attempts.count == 2)
+  }
+
+  @Test func theListOfALoopThatHasMadeChangesIsNotReadAgain() async throws {
+    world.answer("items", "a")
+    let run = try await stopped(
+      """
+      step list { output items: list from `items` }
+      for item in items { step make { run `make $item` rollback `-make` } } \(Self.gate)
+      """)
+    await #expect(throws: ResumeProblem.outdatesLoop(rerun: "list")) {
+      try await run.resume(rerun: ["list"])
+    }
   }
 
   @Test func aRollbackDrainsAgainWithTheValueThatTheDrainHad() async throws {

@@ -70,6 +70,16 @@ struct KeptDrainTests {
     #expect(await run.state.hostsLeftBehind.first?.changed.isEmpty == isUndone)
   }
 
+  @Test func aRollbackMakesSuchADrainAgainForItsWholeBatch() async throws {
+    let steps = Self.steps.replacing("enable $db", with: "enable-all")
+      .replacing(#"no rollback "a test""#, with: "rollback anytime `remove`")
+    let (world, run) = try await ChangingWorld.losingAHost("rolling db by 2 { \(steps) }")
+    _ = try await run.drive(ResumeOptions(without: ["db2"]))
+    #expect(try await run.resume(accept: ["drain"]) == .ended(.succeeded))
+    let actions = try await world.actions { _ = try await run.rollBack() }
+    #expect(actions.suffix(2) == ["drain db1 db2@local", "remove@db1"])
+  }
+
   @Test func aTemporaryChangeThatNamesOnlyAnotherGroupEndsWithItsBatch() async throws {
     let steps = Self.steps.replacing("drain $db", with: "pause $lb").replacing(" $db", with: "")
     let (world, run) = try await ChangingWorld.losingAHost(

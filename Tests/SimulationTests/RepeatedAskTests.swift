@@ -157,7 +157,7 @@ struct RepeatedAskTests {
       for file in files { step prepare { run `prepare $file` rollback `-` } \(Self.pause) }
       """
     let review = try await start(rest, answering: "3").review(body("two", rest), rerun: ["keep"])
-    #expect(review.problems == [.loop("file")])
+    #expect(review.problems == [.listReadAgain("file")])
   }
 
   @Test(arguments: [

@@ -145,6 +145,10 @@ package struct ErrorText {
       return text(
         "the loop `for \(variable)` has started, and the edited runbook changes it",
         "keep its variable, its list and its position, rewind, or start a new run")
+    case .listReadAgain(let variable):
+      return text(
+        "the loop `for \(variable)` has made changes, so it can't take the list that --rerun would read again",
+        "rewind, or keep the old list with --accept in place of --rerun")
     case .rolling(let block):
       return text(
         "the rolling block \(block) has started, and the edited runbook changes it",

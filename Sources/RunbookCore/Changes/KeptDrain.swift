@@ -45,8 +45,13 @@ extension RunState {
 
   /// The hosts of a temporary change that can only be taken back for all of them, if some were left behind.
   package func hostsDrainedTogether(by id: TaskID) -> (lost: [String], others: [String])? {
-    guard !abandonedHosts.isEmpty, tasks[id]?.isTouched == true else { return nil }
-    let hosts: [String] = Array(groupsDrained(by: id).joined()).withoutRepeats.sorted()
+    guard !abandonedHosts.isEmpty, let first = tasks[id]?.attempts.first?.ordinal else {
+      return nil
+    }
+    // A batch does not list a host that was left behind before it began.
+    let hosts: [String] = Array(groupsDrained(by: id).joined()).withoutRepeats.sorted().filter {
+      batchHosts(of: id) == nil || !wasLeftBehind($0, beforeAttempt: first)
+    }
     let lost: [String] = hosts.filter { abandonedHosts[$0] != nil }
     guard !lost.isEmpty, lost != hosts, names(lost, in: id, inRollback: false),
       !names(lost, in: id, inRollback: true)

@@ -20,7 +20,7 @@ package struct CorrectionLedger: Codable, Sendable {
   /// Those of the tasks that were in flight. What they bring back predates the correction too.
   private var overtaken: Set<TaskID> = []
   /// The reads and guards that are underway with what a correction has replaced.
-  private(set) var toRepeat: Set<TaskID> = []
+  package private(set) var toRepeat: Set<TaskID> = []
   /// Whether the run has ever kept a result. Until then no rollback can mix versions.
   private(set) var hasKept: Bool = false
   /// What edits have changed beside kept results: the steps whose rollback, and the words of `ShellDefinitions`.

@@ -36,7 +36,7 @@ package struct CorrectionOffer: Sendable {
     package var stays: [StepPath] = []
     package var guardsPassed: [StepPath] = []
     /// The finished reads, guards and questions that are done again.
-    package var repeated: [StepPath] = []
+    package var repeated: [TaskID] = []
     /// The phases that are finished although their `when` does not hold any more.
     package var unwanted: [String] = []
     /// Nothing that is finished differs.

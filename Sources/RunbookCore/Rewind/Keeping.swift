@@ -11,7 +11,8 @@
 ///     step clean { run `rm -r "$old"` no rollback "it is old" }
 ///
 /// So before a change they are done again only for a reason: `--rerun` names them, they use a value that is read again,
-/// or they are a guard or a condition that the correction has changed. A changed read has to be named like a change.
+/// the correction has changed them, or they guard against a change that is repeated in place. A read that the correction
+/// has changed has to be named like a change.
 ///
 /// The same rule serves `--rerun` without a correction, and a question that gets another answer.
 package struct Keeping: Sendable {
@@ -93,16 +94,15 @@ package struct Keeping: Sendable {
 
   private mutating func decide(from stretch: Stretch) {
     let places: [String: [Instance]] = Dictionary(grouping: reached.inFixedOrder, by: \.path)
-    // A change that is repeated in place gets the guards that it had the first time, unless a kept one comes later.
-    let again: [Instance] =
-      stretch.starts.isEmpty ? [] : rerun.filter(changes.contains).map(\.instance)
-    let afterRerun: Stretch = Stretch(from: again, in: index)
-    let kept: StandingChanges = again.isEmpty ? changes : StandingChanges(in: state, but: rerun)
+    let again: Set<TaskID> = rerun.filter(changes.contains)
     // Writers come before their readers, so one walk is enough.
     for node in index.nodes {
       let (deciders, writers) = (state.writers(deciding: node), state.writers(readBy: node))
+      // What stands before a repeated change in a loop is not about that change, even in a later iteration.
+      let earlier: Set<TaskID> = again.filter { index.node(of: $0.step) ?? .max < node.id }
+      let afterRerun: Stretch = Stretch(from: earlier.map(\.instance), in: index)
       for place in places[node.name] ?? [] {
-        let isDue: Bool = afterRerun.contains(place) && !kept.follow(place)
+        let isDue: Bool = afterRerun.contains(place)
         visit(place, of: node, isRedecided: uses(deciders, at: place))
         visitTasks(at: place, usesNewValue: uses(writers, at: place), followsRerun: isDue)
       }
@@ -124,8 +124,16 @@ package struct Keeping: Sendable {
     let isKept: Bool = isAccepted(TaskID(place.path, batch: place.batch))
     if !changes.areInside(place) {
       if isKept { return }
-      // The adoption decides about an edited skip, since it knows what the edit has left as it was.
-      return isRedecided || !state.isSkipped(place) ? clear(place) : renew(place)
+      if state.enteredScopes.contains(place) {
+        // The reads in a phase stay, unless they have a reason of their own.
+        forgotten.insert(place)
+      } else if isRedecided {
+        clear(place)
+      } else {
+        // The adoption decides about an edited skip, since it knows what the edit has left as it was.
+        renew(place)
+      }
+      return
     }
     if let loop = node.loop {
       if loop.items != nil, state.iterations[place] != nil { outdatedLoops.append(place) }
@@ -170,12 +178,13 @@ package struct Keeping: Sendable {
     }
   }
 
-  /// A `first of` without changes is tried again from its start. In any other, the choice stands.
+  /// A `first of` after the last change is tried again from its start, and so is one that holds only guards and
+  /// questions. In any other, the choice stands.
   private mutating func settlesAlternative(around place: Instance) -> Bool {
     let ancestry: [Instance] = index.ancestry(of: place)
     for (block, alternative) in zip(ancestry, ancestry.dropFirst())
     where index.node(named: alternative.path).map(index.isAlternative) == true {
-      if !changes.areInside(block), !state.isTakenBack(block),
+      if !changes.bind(block) || holdsOnlyGuards(block), !state.isTakenBack(block),
         !isAccepted(TaskID(place.path, batch: place.batch))
       {
         clear(block)
@@ -188,6 +197,11 @@ package struct Keeping: Sendable {
       return true
     }
     return false
+  }
+
+  private func holdsOnlyGuards(_ block: Instance) -> Bool {
+    (index.node(named: block.path).map(index.paths) ?? []).compactMap(index.step)
+      .allSatisfy { $0.isReadOnlyGuard && $0.outputs.isEmpty }
   }
 
   private mutating func clear(_ place: Instance) {
@@ -217,11 +231,12 @@ package struct Keeping: Sendable {
     let free: Set<Instance> = reached.filter {
       !changes.bind($0) && !isInRollback($0) && !isAccepted(TaskID($0.path, batch: $0.batch))
     }
-    // A failed or waiting step is taken up by any resume, so only a result or a decision is a reason to go back.
+    // A failed or waiting step is taken up by any resume, so only a decision, or a result that has come or is on its way,
+    // is a reason to go back.
     let starts: [Instance] = free.filter { place in
       let isSettled: Bool =
         state.steps[place] == nil || state.isSkipped(place)
-        || tasks[place]?.contains(where: \.hasSucceeded) == true
+        || tasks[place]?.contains { $0.hasSucceeded || state.isWorking($0) } == true
       return isSettled && stretch.contains(place)
     }.flatMap { index.ancestry(of: $0).filter { state.rollbacks[$0] != nil } + [$0] }
     let rest: Stretch = Stretch(from: starts + cleared + forgotten, in: index)
@@ -258,38 +273,6 @@ package struct Keeping: Sendable {
         state.rollbacks[scope].map { $0 != .succeeded || changes.bind(scope) } == true
       }
   }
-}
-
-/// The tasks of a run that have changed something or may have, and those that a rollback would act for.
-private struct StandingChanges: Sendable {
-  private let index: PlanIndex
-  private let ids: Set<TaskID>
-  /// Their steps, and all blocks around those.
-  private var places: Set<Instance> = []
-  /// Those of their steps that no other follows.
-  private var latest: [Instance] = []
-
-  init(in state: RunState, but others: Set<TaskID> = []) {
-    index = state.index
-    let all: [TaskID] = state.tasks { task in
-      guard let step = state.index.step(task.id.step), !others.contains(task.id) else {
-        return false
-      }
-      return step.changesHost
-        ? task.isTouched || state.mayBeActing(task) || task.attemptsBeforeRerun > 0
-        : (step.canBeUndone || step.isChange) && task.needsRollback(of: step)
-    }.map(\.id)
-    ids = Set(all)
-    for place in all.reversed().map(\.instance) where !places.contains(place) {
-      places.formUnion(index.ancestry(of: place))
-      if !follow(place) { latest.append(place) }
-    }
-  }
-
-  func contains(_ id: TaskID) -> Bool { ids.contains(id) }
-  func areInside(_ place: Instance) -> Bool { places.contains(place) }
-  func follow(_ place: Instance) -> Bool { latest.contains { index.follows($0, place) } }
-  func bind(_ place: Instance) -> Bool { areInside(place) || follow(place) }
 }
 
 extension RunState {

@@ -9,7 +9,7 @@ package struct RewindPlan: Sendable {
   package let irreversible: [TaskID]
   /// A crossed point of no return that is in the way.
   package let barrier: Instance?
-  /// It undoes nothing, and repeats only reads and questions.
+  /// It undoes nothing, and repeats only reads and questions that no change has come after.
   package let isHarmless: Bool
   /// It would drop nothing but failures and unfinished work, which a resume takes up anyway.
   package let dropsNoResult: Bool
@@ -37,7 +37,9 @@ package struct RewindPlan: Sendable {
     barrier = state.barrier().last { point in
       !stretch.starts.allSatisfy { index.follows($0, point) }
     }
-    isHarmless = undone.isEmpty && changes.isEmpty
+    isHarmless =
+      undone.isEmpty && changes.isEmpty
+      && !stretch.starts.contains(where: StandingChanges(in: state).hasEndedAround)
     dropsNoResult =
       !tasks.contains { $0.hasSucceeded || $0.phase == .inFlight }
       && Stretch.reached(in: state).filter(stretch.contains).allSatisfy {

@@ -21,12 +21,17 @@ extension RunState {
       "no phase is both entered and skipped": enteredScopes.isDisjoint(with: leftOutScopes),
       "only a task that the run has is made again for a rollback": reinstated.allSatisfy(
         tasks.contains),
-      "a run that has succeeded has no rewind, and no attempt in flight on its hosts": outcome
-        != .succeeded
-        || inFlight.compactMap { attempts[$0]?.task }.allSatisfy { isLeftBehind($0) }
-          && corrections.rewind == nil && corrections.pendingAdoption == nil
-        ,
+      "a run that has succeeded has no rewind": outcome != .succeeded
+        || corrections.rewind == nil && corrections.pendingAdoption == nil,
+      "a run that has succeeded awaits no attempt": outcome != .succeeded
+        || !inFlight.compactMap { attempts[$0]?.task }.contains(where: isAwaited),
     ]
     return invariants.first { !$0.value }?.key
+  }
+
+  /// Nobody waits for a host that was given up, or for a local read in a batch that has lost all of its hosts.
+  private func isAwaited(_ id: TaskID) -> Bool {
+    !isLeftBehind(id)
+      && (index.step(id.step)?.changesHost == true || !Participation(of: id, in: self).isGone)
   }
 }

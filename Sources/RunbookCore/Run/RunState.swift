@@ -291,7 +291,8 @@ package struct RunState: Sendable {
     let hasChange = task.isTouched || step.canBeUndone && !step.changesHost
     let records = hasChange ? ChangeRecorder(step, in: self).records(of: task) : []
     // A rollback makes a temporary change again with the values that it had.
-    let earlier = reinstated.contains(id) ? task.changeLog.pinned : nil
+    var earlier = reinstated.contains(id) ? task.changeLog.pinned : nil
+    for output in step.outputs { earlier?.values[output.name] = nil }
     parts.taskLedger.update(id) {
       $0.changeLog.close(records)
       $0.changeLog.pinned = earlier
@@ -471,9 +472,15 @@ package struct RunState: Sendable {
 
   /// The state with the values that a temporary change first had, if a rollback is making it again and they have changed.
   package func asSeen(byReinstated id: TaskID) -> RunState? {
-    guard reinstated.contains(id), undoing == nil, let record = tasks[id]?.changeLog.pinned else { return nil }
+    guard reinstated.contains(id) else { return nil }
+    let record = undoing == nil ? tasks[id]?.changeLog.pinned : nil
+    // Made without a host that was left behind, it would replace the drain that keeps that host out.
+    let first = hostsDrainedTogether(by: id) == nil ? nil : tasks[id]?.attempts.first?.ordinal
+    let hosts = first.flatMap { parts.hostLedger.asOf(attempt: $0) }
+    if record == nil, hosts == nil { return nil }
     var state = self
-    state.parts.undoing = record
+    if let record { state.parts.undoing = record }
+    if let hosts { state.parts.hostLedger = hosts }
     return state
   }
 

@@ -71,7 +71,8 @@ struct BlockScheduler {
     let change = pass.state.keptChange(inRedecided: instance)
     // The phase's own changes may have turned a `lasting` output against it, so those count as its changes saw them.
     let verdict =
-      change.flatMap { pass.state.asSeen(by: $0) }?.decide(when, environment: environment, at: instance)
+      change.flatMap { pass.state.asSeen(by: $0) }?.decide(
+        when, environment: environment, at: instance)
       ?? pass.state.decide(when, environment: environment, at: instance)
     switch verdict {
     case .success(true):

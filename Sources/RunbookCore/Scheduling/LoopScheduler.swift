@@ -99,7 +99,9 @@ struct LoopScheduler {
     return !waiting.contains { state.index.follows($0.id.instance, newest) }
       && !tasks.contains { $0.isBeingUndone || $0.isUndoneBadly }
       && !state.owedAtEnd.contains { $0.batch.starts(with: scope.batch) }
-      && state.tasks.keys.contains { state.index.follows($0.instance, scope) }
+      && (state.tasks.keys + state.corrections.earlierAttempts.keys).contains {
+        state.index.follows($0.instance, scope)
+      }
   }
 
   /// Whether a task of the batch has failed, even if a resume has reopened it.

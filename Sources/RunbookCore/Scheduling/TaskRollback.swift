@@ -42,7 +42,7 @@ enum TaskRollback {
       }
       guard pass.state.cancelledBy == nil else { return .idle }
       if asksForReason(id, &pass) { return .active }
-      if !task.isDecided, pass.state.hostsDrainedTogether(by: id) != nil {
+      if task.isTouched, !task.isDecided, pass.state.hostsDrainedTogether(by: id) != nil {
         pass.record(.doubtRaised(id, .undrainsLostHost))
         return .active
       }

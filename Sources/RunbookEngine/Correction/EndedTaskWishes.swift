@@ -56,6 +56,7 @@ struct EndedTaskWishes {
     if !changes.isEmpty, !isAgreed { throw .repeatsChanges(changes, mark: mark) }
     if rerun.isEmpty || options.review?.keeping != nil { return }
     keeping = Keeping(rerun: rerun, in: state)
+    if keeping?.outdatedLoops.isEmpty == false { throw .outdatesLoop(rerun: rerun[0].step) }
     if !options.overrides.contains(.skippedGuard), let place = keeping?.bypassed.first?.path {
       throw .bypassesGuard(place, rerun: rerun[0].step)
     }

@@ -69,7 +69,7 @@ struct KeepChoice {
           in: complete.state.assuming([.resultsKept(from: outdated), .adopted(complete.adoption)]))
       var keeping = CorrectionOffer.Keeping(
         rerun: rerun.withoutRepeats, accepted: accepted.withoutRepeats, mixed: mixed)
-      keeping.repeated = (complete.keeping?.repeated ?? []).map(\.step).withoutRepeats
+      keeping.repeated = complete.keeping?.repeated ?? []
       keeping.unwanted = (complete.keeping?.unwanted ?? []).map(\.path).withoutRepeats
       describe(&keeping, in: stretch, complete.state)
       let renaming = StepRenaming(names: complete.adoption.renamed)

@@ -116,6 +116,15 @@ package struct CorrectionChoice: Sendable {
       }
       .map(\.id.step)
       let changes: [StepPath] = finished.filter { state.index.step($0)?.changesHost == true }
+      // A step may be repeated in its last batch, and stay in the others.
+      let repeated: [String] = ReportPage.grouped(way.repeated, by: \.step).map { ids in
+        ids[0].step + ((way.stays + way.guardsPassed).contains(ids[0].step) ? state.place(ids) : "")
+      }
+      func rest(_ steps: [StepPath]) -> [String] {
+        steps.map { step in
+          way.repeated.contains { $0.step == step } ? step + words(" elsewhere", " ailleurs") : step
+        }
+      }
       let isPlain: Bool = way.stays.isEmpty && way.guardsPassed.isEmpty
       return CorrectionChoice(
         rewinds: false, rerun: way.rerun, accepted: way.accepted, skipped: [], mark: mark,
@@ -123,13 +132,14 @@ package struct CorrectionChoice: Sendable {
           isPlain
             ? words("continue with the correction", "continuer avec la correction")
             : words("undo nothing", "ne rien défaire"),
-          keep(way.stays),
+          keep(rest(way.stays)),
           clause(
             way.unwanted, "finish ", " although its condition is now false",
             "terminer, malgré sa condition devenue fausse, "),
-          clause(way.repeated, "repeat ", "", "refaire "),
+          clause(repeated, "repeat ", "", "refaire "),
           clause(
-            way.guardsPassed, "pass ", " without a new check", "passer sans nouveau contrôle "),
+            rest(way.guardsPassed), "pass ", " without a new check", "passer sans nouveau contrôle "
+          ),
           secondTime(changes + way.actingAgain.map(\.step))),
         flags: ["--adopt"])
     }

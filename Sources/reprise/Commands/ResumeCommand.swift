@@ -158,6 +158,10 @@ struct ResumeCommand: Command {
         "`\(place)` was skipped because of what `\(step)` had found, and has a guard that a rerun would pass by",
         help: "go back instead: `\(manner.commands.resume(summary.id, " --rewind-to " + Commands.quoted(step)))`, "
           + "or add `--override skipped-guard`")
+    case .failure(.outdatesLoop(let step)):
+      throw CommandError.usage(
+        "a loop has made changes for the items that `\(step)` had found, so it can't take another list",
+        help: "go back instead: `\(manner.commands.resume(summary.id, " --rewind-to " + Commands.quoted(step)))`")
     case .failure(.repeatsChanges(let tasks, let mark)):
       let words = decided.rerun.flatMap { ["--rerun", $0] } + decided.accept.flatMap { ["--accept", $0] }
       let again = words.map { " " + Commands.quoted($0) }.joined() + otherOptions(adopting: false) + " --seen " + mark

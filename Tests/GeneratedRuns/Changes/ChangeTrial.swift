@@ -1,3 +1,5 @@
+import RunbookTestSupport
+
 @testable import RunbookCore
 @testable import RunbookRehearsal
 
@@ -25,6 +27,8 @@ package struct ChangeTrial: Sendable {
       try await person.work()
     } catch let finding as Finding {
       thrown = [finding]
+    } catch let error as Simulation.StateDiffers {
+      throw TestFailure("\(error)\n\(Story(entries: person.story, findings: []))")
     }
     return Story(entries: person.story, findings: person.auditor.findings + thrown)
   }
