@@ -23,11 +23,11 @@ def load(desk, journal):
 def restore_supervisor_directory(desk, run):
     """The run left it on its machine, and would take a machine without it for reinstalled."""
     events = desk.json("history", run, "--events")
-    greeting = [event for event in events if event["event"] == "hostGreeted"][-1]
-    name = "-".join(filter(None, [greeting["run"], events[0].get("tag")]))
-    directory = desk.directory / "supervisor/reprise" / name / "local"
-    directory.mkdir(parents=True)
-    (directory / "id").write_text(greeting["directoryID"] + ".\n")
+    for greeting in (event for event in events if event["event"] == "hostGreeted"):
+        name = "-".join(filter(None, [greeting["run"], events[0].get("tag")]))
+        directory = desk.directory / "supervisor/reprise" / name / greeting.get("host", "local")
+        directory.mkdir(parents=True, exist_ok=True)
+        (directory / "id").write_text(greeting["directoryID"] + ".\n")
 
 
 @pytest.mark.parametrize("journal", JOURNALS)
@@ -111,3 +111,24 @@ def test_a_run_with_a_corrected_list_keeps_its_items_and_its_choices(desk):
         "-initech",
         "-acme",
     ]
+
+
+def test_a_run_that_went_back_to_its_guards_keeps_its_change(desk):
+    load(desk, "adjusted/2.0.sqlite")
+    restore_supervisor_directory(desk, "release")
+    events = desk.json("history", "release", "--events")
+    (went_back,) = (event for event in events if event["event"] == "wentBack")
+    assert went_back["adjustments"]
+    events = desk.json("resume", "release", "--approve=go")
+    assert "attemptStarted" not in {event["event"] for event in events}
+    desk.reprise("rollback", "release", "--yes")
+    assert desk.output(run="release")["output"].split() == ["+fetch-2", "-fetch-2"]
+
+
+def test_a_drain_with_a_lost_host_still_waits_for_its_decision(desk):
+    load(desk, "adjusted/2.0.sqlite")
+    restore_supervisor_directory(desk, "batch")
+    desk.reprise("resume", "batch", status=75)
+    desk.reprise("resume", "batch", "--skip-rollback=drain")
+    assert desk.state() == "succeeded"
+    assert desk.output(run="batch")["output"] == "+drain db1 db2\n"
