@@ -271,6 +271,29 @@ struct KeptCorrectionTests {
     #expect(await run.state.tasks[TaskID("read")]?.attempts.count == 2)
   }
 
+  @Test func aHostThatStaysExcludedByADroppedStepIsNoSuccess() async throws {
+    func text(_ wanted: Bool) -> String {
+      """
+      input wanted = \(wanted) on failure continue
+      rolling db by 1 { on failure continue up to 50%
+        phase p { on failure rollback
+          step burn on db when wanted { run `burn` check `healthy` point of no return "it is burnt" } } }
+      rolling db by 1 { step put on db { run `put` rollback `-put` } }
+      """
+    }
+    let (world, run) = try await Simulation.killed(
+      {
+        let world = ChangingWorld()
+        world.fail("healthy@db1")
+        return (world, try world.simulate(text(true), hosts: 2))
+      },
+      after: { if case .attemptStarted(let id, _) = $0 { id.step == "put" } else { false } })
+    let review = try await run.correction(text(false), rerun: ["burn@db2"])
+    #expect(try await run.resume(review, rerun: ["burn@db2"]) == .ended(.failed))
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(world.log.suffix(2) == ["put@db2", "put@db1"])
+  }
+
   @Test func theListOfALoopThatHasMadeChangesIsNotReadAgain() async throws {
     world.answer("items", "a")
     let run = try await stopped(

@@ -56,7 +56,10 @@ package enum Scheduler {
       return
     }
     switch progress {
-    case .ended: if pass.state.awaitedRechecks.isEmpty { finish(.succeeded, &pass) }
+    case .ended:
+      guard pass.state.awaitedRechecks.isEmpty else { break }
+      // An adoption may drop a failed step that still keeps its host out of later ones. The next resume lifts that.
+      finish(pass.state.excludedTasks.isEmpty ? .succeeded : .failed, &pass)
     case .failed where pass.state.corrections.rewind != nil: finish(.rollbackFailed, &pass)
     case .failed:
       switch pass.state.rollbacks[Instance("")] {
