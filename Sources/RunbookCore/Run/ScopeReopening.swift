@@ -75,6 +75,13 @@ extension RunState {
     return scopes.sorted { rank($0).lexicographicallyPrecedes(rank($1)) }
   }
 
+  /// Whether a rolled back scope that no alternative has replaced still keeps a host out of later steps. The scheduler
+  /// passes over such a scope once an adoption has dropped its steps, but only a resume that reopens it ends the outage.
+  var hasRetryLeft: Bool {
+    rollbacks.keys.contains { !index.ancestry(of: $0).contains(where: isSuperseded) }
+      && !excludedTasks.isEmpty
+  }
+
   /// The tasks that a resume runs again because it reopens a scope around them.
   var retriedWithTheirScopes: [TaskID] {
     scopesToReopen.flatMap { ScopeReopening($0, in: self).tasks }.filter {

@@ -58,8 +58,7 @@ package enum Scheduler {
     switch progress {
     case .ended:
       guard pass.state.awaitedRechecks.isEmpty else { break }
-      // An adoption may drop a failed step that still keeps its host out of later ones. The next resume lifts that.
-      finish(pass.state.excludedTasks.isEmpty ? .succeeded : .failed, &pass)
+      finish(pass.state.hasRetryLeft ? .failed : .succeeded, &pass)
     case .failed where pass.state.corrections.rewind != nil: finish(.rollbackFailed, &pass)
     case .failed:
       switch pass.state.rollbacks[Instance("")] {
