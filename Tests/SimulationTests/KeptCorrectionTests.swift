@@ -294,6 +294,34 @@ struct KeptCorrectionTests {
     #expect(world.log.suffix(2) == ["put@db2", "put@db1"])
   }
 
+  @Test func aHostThatAReplacedAlternativeHasExcludedDoesNotFailTheRun() async throws {
+    let run = try world.simulate(
+      """
+      first of {
+        phase one { on failure continue
+          step a on db { run `a` rollback anytime `-a` } step b on db { run `b` rollback `-b` } }
+        phase two { step c on db { run `c` rollback `-c` } } }
+      """, hosts: 1)
+    world.fail("a@db1")
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(world.log == ["a@db1", "-a@db1", "c@db1"])
+  }
+
+  @Test(arguments: [[], ["reset"]])
+  func aSkippedPhaseStartsAfterANewReadUnlessItIsAccepted(accepted: [String]) async throws {
+    func text(_ amount: Int) -> String {
+      """
+      input amount = \(amount) step count { output rows: int from `count $amount` }
+      phase reset when rows > 100 { step wipe { run `wipe` rollback `-wipe` } } \(Self.gate)
+      """
+    }
+    for amount in [5, 900] { world.answer("count \(amount)", "\(amount)") }
+    let run = try await stopped(text(5))
+    let review = try await run.correction(text(900), rerun: ["count"], accept: accepted)
+    #expect(try await run.resume(review, rerun: ["count"], accept: accepted) == .ended(.succeeded))
+    #expect(world.log == (accepted.isEmpty ? ["wipe@local"] : []))
+  }
+
   @Test func theListOfALoopThatHasMadeChangesIsNotReadAgain() async throws {
     world.answer("items", "a")
     let run = try await stopped(

@@ -32,13 +32,14 @@ struct ChainedAnswerTests {
       """#)
   }
 
-  @Test(arguments: [(4, 0), (0, 1)])
+  @Test(arguments: [(4, 75), (0, 1)])
   func aPhaseStopsOnlyForTheAnswer(answer: Int, status: Int) async throws {
     try await Workplace().expect(
       Self.question
         + "step look { output broken: bool from `test -e HERE/prepared && echo false || echo true` lasting }"
         + phase(when: "n > 0 and broken"),
       "ends 75 run work --answer n=3; ends \(status) \(Self.again) --answer n=\(answer) --approve p/go"
+        + (status == 75 ? "; ends 0 resume --approve p/go; [ -e finished ]" : "")
     )
   }
 
@@ -47,7 +48,10 @@ struct ChainedAnswerTests {
       Self.question
         + #"step look { output todo: bool from `[ "$n" -gt 0 -a ! -e HERE/prepared ] && echo true || echo false` lasting }"#
         + phase(when: "todo"),
-      "ends 75 run work --answer n=3; ends 0 \(Self.again) --answer n=4 --approve p/go; [ -e finished ]"
+      """
+      ends 75 run work --answer n=3; ends 75 \(Self.again) --answer n=4 --approve p/go
+      ends 0 resume --approve p/go; [ -e finished ]
+      """
     )
   }
 

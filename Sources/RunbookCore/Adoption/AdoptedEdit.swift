@@ -303,9 +303,18 @@ package struct AdoptedEdit: Sendable {
     var finished = FinishedIterations(before)
     return Set(
       before.leftOutScopes.union(skipped).filter {
-        finished.contain($0) && keepsConditions(of: $0.path)
+        (finished.contain($0) || isAcceptedSkip($0)) && keepsConditions(of: $0.path)
       }
       .map { Instance(renaming($0.path), batch: $0.batch) })
+  }
+
+  /// A skipped phase outlives the reads that have decided it only if the operator has accepted it.
+  private func isAcceptedSkip(_ place: Instance) -> Bool {
+    guard before.leftOutScopes.contains(place), let node = before.index.node(named: place.path)
+    else { return false }
+    return before.writers(deciding: before.index[node]).contains { writer in
+      !before.steps.keys.contains { $0.path == writer }
+    }
   }
 
   private func keepsConditions(of name: String) -> Bool {
