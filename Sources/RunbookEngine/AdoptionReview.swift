@@ -105,7 +105,7 @@ package struct AdoptionReview: Sendable {
     }
     checkHostNames(in: listed)
     problems += edit.scopesBuiltUpon.map(AdoptionProblem.builtUpon)
-    problems += edit.returningHosts.map(AdoptionProblem.hostReturns)
+    problems += edit.returningHosts.keys.sorted().map(AdoptionProblem.hostReturns)
     checkTemporaryChanges()
     checkDelegates()
     checkLocks()
@@ -147,7 +147,8 @@ package struct AdoptionReview: Sendable {
         nil
       }
     }
-    return names.isEmpty ? [] : Stretch.reached(in: state).flatMap(state.index.ancestry).filter { names.contains($0.path) }
+    let places = names.isEmpty ? [] : Stretch.reached(in: state).flatMap(state.index.ancestry).filter { names.contains($0.path) }
+    return places + edit.returningHosts.values.joined()
   }
 
   private mutating func findRepeated() {

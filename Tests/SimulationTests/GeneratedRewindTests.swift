@@ -42,8 +42,9 @@ struct GeneratedRewindTests {
     #expect(report.findings.isEmpty, "\(report)")
   }
 
-  /// In turn: twice a batch that is kept with its old size, and a guard that fails again and is overridden.
-  @Test(arguments: [185, 524, 1289] as [UInt64])
+  /// In turn: twice a batch that is kept with its old size, a guard that fails again and is overridden, and a host that
+  /// returns to a batch which was passed without it.
+  @Test(arguments: [185, 524, 1289, 11045] as [UInt64])
   func onceFoundAFaultInAChoice(seed: UInt64) async throws {
     let report = try await RewindTrial.run(seed: seed)
     #expect(report.findings.isEmpty, "\(report)")

@@ -258,10 +258,10 @@ package struct AdoptedEdit: Sendable {
     return scopes.sorted()
   }
 
-  /// The hosts that return to a `rolling` which has passed their batch without them.
-  package var returningHosts: [String] {
-    guard before.hasLostHosts else { return [] }
-    var hosts: Set<String> = []
+  /// The hosts that return to a `rolling` which has passed their batch without them, with those batches.
+  package var returningHosts: [String: [Instance]] {
+    guard before.hasLostHosts else { return [:] }
+    var hosts: [String: [Instance]] = [:]
     for (loop, iterations) in before.iterations {
       guard let node = before.index.node(named: loop.path), let group = before.index[node].group
       else { continue }
@@ -273,14 +273,15 @@ package struct AdoptedEdit: Sendable {
       where tasks.contains(where: { $0.outcome == .abandoned })
         || tasks.isEmpty && position < reached
       {
-        hosts.formUnion(
-          (iterations[position].hosts ?? []).filter {
-            before.abandonedHosts[$0] == nil && Participation(of: $0, in: group, before).isGone
-              && after.pool(of: group).contains($0)
-          })
+        for host in iterations[position].hosts ?? []
+        where before.abandonedHosts[host] == nil && after.pool(of: group).contains(host)
+          && Participation(of: host, in: group, before).isGone
+        {
+          hosts[host, default: []].append(loop.iteration(at: position))
+        }
       }
     }
-    return hosts.sorted()
+    return hosts
   }
 
   /// Whether it can't be known yet which hosts the step or loop, by its new name, would select now.
