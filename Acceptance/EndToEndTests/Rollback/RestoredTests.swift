@@ -140,7 +140,8 @@ struct RestoredTests {
       """,
       """
       ends 1 run work --answer go=true; sed -i 's/Go?/Go on?/' runbooks/work.runbook
-      ends 1 resume --adopt --rerun question --answer go=false --yes; grep 'does not hold with the new answer' said
+      ends 1 resume --adopt --rerun question --answer go=false --yes; grep 'no longer holds' said
+      tail -n 1 said | grep -e --rewind; ends 0 resume --rewind --yes
       """)
   }
 

@@ -141,7 +141,7 @@ package struct Keeping: Sendable {
       if !isKept, tasks[place]?.contains(where: { $0.hasSucceeded && $0.isTouched }) != true {
         forgotten.insert(place)
       }
-    } else if state.phasesUnderway(around: place).contains(node.id) {
+    } else if hasWorkLeft(place, of: node) {
       if isEdited {
         unwanted.append(place)
       } else if !isKept {
@@ -150,6 +150,14 @@ package struct Keeping: Sendable {
       }
     }
   }
+
+  private func hasWorkLeft(_ phase: Instance, of node: PlanIndex.Node) -> Bool {
+    state.phasesUnderway(around: phase).contains(node.id)
+      || node.when != nil
+        && state.tasks(in: node.id, phase).contains { state.tasks[$0].map(isToDo) == true }
+  }
+
+  private func isToDo(_ task: TaskState) -> Bool { task.outcome == nil && !isGone(task.id) }
 
   private mutating func visitTasks(at place: Instance, usesNewValue: Bool, followsRerun: Bool) {
     guard let step = index.step(place.path) else { return }

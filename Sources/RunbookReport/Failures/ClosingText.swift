@@ -103,6 +103,8 @@ package struct ClosingText {
       let kept = state.hasSomethingToUndo ? "; its changes stay unless you roll it back" : ""
       return failures + notUndone + owed + noReturn + alternatives
         + last("stopped", "\(kept). A new run asks if it must:  ")
+    case .failed where situation.next.main == .rewindKept:
+      return failures + notUndone + owed + noReturn + alternatives + last("stopped", ". To undo that phase, and go on without it:  ")
     case .failed:
       let lead =
         situation.next.main == .startAgain(on: [])

@@ -54,12 +54,14 @@ package struct NextCommands: Sendable {
         state.lacksLimitedGuard || state.neededOverrides.contains(.shortList)
       {
         main = .startAgain(on: [])
+      } else if RewindAdvice(state).needsRewindOfKept {
+        main = .rewindKept
       } else {
         main = state.lacksOnlyLostValues || state.lacksPrecondition ? .resumeAdopting : .resume
       }
       alternatives =
         (state.hasSomethingToUndo ? [.rollback] : [])
-        + RewindAdvice(state).commands(orWithout: [])
+        + RewindAdvice(state).commands(orWithout: []).filter { [main] in $0 != main }
         + Self.overriding(state) + Self.skipping(state)
         + Self.leaving(state) + Self.accepting(state) + Self.actingAgain(state)
     // Not `resume`: the operator must not continue a mistaken rollback unknowingly.

@@ -20,6 +20,13 @@ struct RewindAdvice {
       + (refusesCorrectedFile ? [.resumeAdopting] : [])
   }
 
+  /// Whether only that rewind leads on: a value has turned against a phase that has made changes.
+  var needsRewindOfKept: Bool {
+    let kept: [Instance] = CorrectionLedger.outdatedPlaces(in: state)
+    return isPossible(kept)
+      && kept.contains { state.index.step($0.path) == nil && state.steps[$0]?.failure != nil }
+  }
+
   private func isPossible(_ places: [Instance]) -> Bool {
     !places.isEmpty && RewindPlan(to: places, in: state).barrier == nil
   }
