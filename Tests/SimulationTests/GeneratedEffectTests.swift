@@ -38,6 +38,14 @@ struct GeneratedEffectTests {
     #expect(report.findings.isEmpty, "\(report)")
   }
 
+  /// In turn: a host that is added during a rollback misses a step, a check finishes a cancelled action that a correction has
+  /// ruled out, a cancel waits forever for a `rollback at end`, and a run succeeds although each of its batches has failed.
+  @Test(arguments: [52197, 60679, 64537, 67555] as [UInt64])
+  func aCorrectionLosesNoWork(seed: UInt64) async throws {
+    let report = try await EffectTrial.run(seed: seed)
+    #expect(report.findings.isEmpty, "\(report)")
+  }
+
   @Test func aRollbackBlockUndoesOrNamesEachChange() async throws {
     let seeds = (UInt64(0)...).lazy.filter {
       EffectRunbook.draft(seed: $0).steps.contains { $0.has(.undoneByBlock) }

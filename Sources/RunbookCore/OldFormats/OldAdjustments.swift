@@ -7,6 +7,8 @@ extension RunState {
     case .answered: []
     // They did not name a guard whose failure was overridden.
     case .taskEnded: []
+    // They let no host join a step of a reopened scope.
+    case .scopeReopened(let scope): ScopeReopening(scope, in: self).adjustments(in: self)
     case .adopted(let adoption): (adjustments(for: event) ?? []) + readsOvertaken(by: adoption)
     default: adjustments(for: event) ?? []
     }

@@ -98,7 +98,9 @@ extension RunState {
     switch event {
     case .adopted(let adoption): all = Reconciliation(self, with: adoption).adjustments
     case .rewindEnded: all = corrections.rewind.map { Forgetting($0, in: self).adjustments } ?? []
-    case .scopeReopened(let scope): all = ScopeReopening(scope, in: self).adjustments(in: self)
+    case .scopeReopened(let scope):
+      let reopening: ScopeReopening = ScopeReopening(scope, in: self)
+      all = reopening.adjustments(in: self) + [reopening.newcomers(in: self)]
     case .resultsKept(let places, _): all = Stretch(from: places, in: index).kept(in: self)
     case .overridden(let safeguard, _): all = [.waive(stepsWaived(by: safeguard))]
     case .filesRead(let checksums, _) where hasActedUnwatched:

@@ -8,6 +8,8 @@ struct ScopeReopening {
   private(set) var tasks: [TaskID] = []
   /// The steps and blocks whose conditions, hosts and iterations are decided again.
   private(set) var decisions: Set<Instance> = []
+  /// The steps that keep their hosts, because a change of theirs is still in place.
+  private var standing: Set<Instance> = []
 
   init(_ scope: Instance, in state: RunState) {
     let index = state.index
@@ -38,6 +40,22 @@ struct ScopeReopening {
     }
     decisions = state.enteredScopes.union(state.leftOutScopes).union(state.steps.keys)
       .union(state.iterations.keys).filter(isReset).subtracting(changed)
+    standing = changed.filter(isReset)
+  }
+
+  /// The hosts that a correction has given to those steps during the rollback, when no host could join them.
+  func newcomers(in state: RunState) -> Adjustment {
+    let joining: [TaskID] = (state.proposalEdits.isEmpty ? [] : standing.inFixedOrder).flatMap {
+      place -> [TaskID] in
+      guard let known = state.steps[place], let step = state.index.step(place.path),
+        let group = step.group, step.isOnAnyHost != true, state.selectors(of: group).isEmpty
+      else { return [] }
+      return state.members(of: group, at: place).filter { host in
+        !known.hosts.contains(.host(host)) && state.selects(host, for: place) != false
+          && !Participation(of: host, in: group, state).isGone
+      }.map { TaskID(place.path, host: $0, batch: place.batch) }
+    }
+    return .tasks(.join, joining)
   }
 
   func adjustments(in state: RunState) -> [Adjustment] {

@@ -111,6 +111,9 @@ extension Participation {
       !hosts.isEmpty
       && hosts.allSatisfy { state.isExcluded(rolling, batch: batch.dropLast(), on: $0) }
       && !state.index[rolling].children.contains { state.hasBegun($0, batch: batch) }
+      // A correction may have had its steps decided again.
+      && !state.tasks(in: rolling, Instance(state.index[rolling].name, batch: batch))
+        .contains { state.tasks[$0]?.hasFailed == true }
     self = isExcluded ? .excluded : .takesPart
   }
 

@@ -200,7 +200,7 @@ struct TaskScheduler {
   /// task stays failed or in doubt. Checks can show that a failure has been mended, but not that an action which was cut
   /// off has finished. A single file is replaced atomically, and so is never half there.
   private func refuseToSkip(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement? {
-    if step.action?.file != nil, step.action?.transfer?.isDirectory != true { return nil }
+    if isAtomic { return nil }
     switch ActionStanding(of: id, in: pass.state) {
     case .none, .done: return nil
     case .failed where !step.checks.isEmpty: return nil
@@ -209,6 +209,10 @@ struct TaskScheduler {
       pass.record(.doubtRaised(id, .unlessHolds))
       return .active
     }
+  }
+
+  private var isAtomic: Bool {
+    step.action?.file != nil && step.action?.transfer?.isDirectory != true
   }
 
   /// `unless` holds. That may be the work of an earlier attempt, whose printed output later steps must get.
@@ -229,7 +233,10 @@ struct TaskScheduler {
   private func skipAction(_ id: TaskID, _ pass: inout SchedulingPass) -> Advancement {
     guard pass.waits, let task = pass.state.tasks[id] else { return pass.end(id, .satisfied) }
     if PendingApply(step, task, in: pass.state).isAllThatIsLeft { return applyAlone(id, &pass) }
-    if step.checks.isEmpty || !task.isTouched && !task.hasRemainder {
+    // No check can finish an action that was cut off. A correction has ruled it out, and the run names it as half done.
+    let isCutOff =
+      !isAtomic && [.stopped, .unknown].contains(ActionStanding(of: id, in: pass.state))
+    if step.checks.isEmpty || isCutOff || !task.isTouched && !task.hasRemainder {
       return pass.end(id, .satisfied)
     }
     if let failure = pass.absentValues(of: id).failure(of: step) {

@@ -35,7 +35,7 @@ struct EffectOracle {
     self.world = world
     self.past = past
     changed = situation.stillChanged
-    leftOver = changed.remainders.map(\.task).filter { state.tasks[$0]?.isTouched == false }
+    leftOver = changed.remainders.map(\.task).filter { state.tasks[$0]?.isTouched != true }
     let lost = Set(situation.leftBehind.map(\.name))
     hosts = EffectRunbook.hosts.filter { !lost.contains($0) }
     inLostBatch = changed.skipped.filter { !lost.isDisjoint(with: state.batchHosts(of: $0) ?? []) }
