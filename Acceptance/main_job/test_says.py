@@ -70,9 +70,15 @@ def test_nor_does_the_check_of_a_rollback(desk):
     assert desk.state() == "rollbackFailed"
 
 
-@pytest.mark.parametrize(("form", "acts"), [("require", True), ("unless", False)])
-def test_a_command_that_silently_finds_nothing_does_not_say_the_text(desk, form, acts):
-    desk.write("work", GUARDED % (form, "`grep postgres /dev/null`", "postgres"))
+@pytest.mark.parametrize(
+    ("form", "acts"), [("require not", True), ("unless not", False), ("unless", True)]
+)
+def test_only_status_0_is_an_answer_and_the_advice_gives_one(desk, form, acts):
+    step = 'step s { %s `grep postgres /dev/null%s` says "postgres" run `touch ran` rollback `:` }'
+    desk.write("work", step % (form, ""))
+    assert "|| test $? = 1" in desk.reprise("run", "work", status=1)
+    assert not (desk.runbooks / "ran").exists()
+    desk.write("work", step % (form, " || test $? = 1"))
     desk.run()
     assert (desk.runbooks / "ran").exists() == acts
 
@@ -99,7 +105,12 @@ def test_not_http_needs_a_good_answer_without_the_text(desk, path, text, status)
 
 def test_a_failing_command_says_nothing_whatever_it_prints(desk):
     probe = '`echo "id: app: no such user" >&2; exit 1` says "app"'
-    desk.write("work", f"step s {{ unless {probe} run `touch ran` rollback `true` check {probe} }}")
+    desk.write("work", f"step s {{ check {probe} }}")
     text = desk.reprise("run", "work", status=1)
-    assert (desk.runbooks / "ran").exists()
     assert "on standard error: id: app" in text and "`says` needs 0" in text
+
+
+@pytest.mark.parametrize(("said", "status"), [("healthy", 0), ("unhealthy", 1)])
+def test_a_longer_word_is_another_answer(desk, said, status):
+    desk.write("work", f'step s {{ check `echo {said}` says "healthy" }}')
+    desk.run(status=status)

@@ -34,68 +34,94 @@ enum ReachScript {
     """
   }
 
+  /// Each tool is told to judge the first answer, to read no configuration file, and to use the same proxy.
   static func http(variable: String, status: Int) -> String {
     """
     target=$\(variable)
+    \(proxy)
     if command -v curl >/dev/null 2>&1; then
-      said=$(curl -sS -m 30 -w '\\n%{http_code}' -- "$target" 2>&1) || {
+      said=$(curl -q -g -sS -m 30 -w '\\n%{http_code}' -- "$target" 2>&1) || {
         code=$?
         said=${said%000}
         printf '%s\\n' "$said" | grep . | tail -n 1
         test "$code" != 7 || exit 1
         exit 3
       }
-      found=${said##*
-    }
-      said=${said%
-    *}
     elif command -v python3 >/dev/null 2>&1; then
-      said=$(python3 -c 'import sys, urllib.request, urllib.error
+      said=$(python3 -c 'import base64, sys, urllib.error, urllib.parse, urllib.request
+    class Stay(urllib.request.HTTPRedirectHandler):
+        def redirect_request(*_): pass
+    url = urllib.parse.urlsplit(sys.argv[1])
+    login, _, place = url.netloc.rpartition("@")
+    request = urllib.request.Request(url._replace(netloc=place).geturl())
+    if login:
+        pair = urllib.parse.unquote_to_bytes(login if ":" in login else login + ":")
+        request.add_header("Authorization", "Basic " + base64.b64encode(pair).decode())
     try:
-        answer = urllib.request.urlopen(sys.argv[1], timeout=30)
+        answer = urllib.request.build_opener(Stay).open(request, timeout=30)
     except urllib.error.HTTPError as error:
         answer = error
     except urllib.error.URLError as error:
         print(error.reason)
         sys.exit(7 if isinstance(error.reason, ConnectionRefusedError) else 3)
-    print(answer.read(65536).decode("utf-8", "replace"))
-    print(answer.code, end="")' "$target" 2>&1) || {
+    sys.stdout.buffer.write(answer.read(1048577) + b"\\n%d" % answer.code)' "$target" 2>&1) || {
         code=$?
         printf '%s\\n' "$said" | tail -n 1
         # Python exits with 1 on any exception.
         test "$code" != 7 || exit 1
         exit 3
       }
-      found=${said##*
-    }
-      said=${said%
-    *}
     elif command -v wget >/dev/null 2>&1; then
-      if test 200 != \(status); then
-        echo "only wget is installed, which can't tell \(status) from 200: install curl or python3"
-        exit 3
+      # The wget of BusyBox lacks these options. It has no body for an error, and the first status is read from its log.
+      set --
+      if wget --no-config --version >/dev/null 2>&1; then
+        set -- --no-config -t 1 --max-redirect=0 --content-on-error --auth-no-challenge
       fi
-      said=$(wget -q -T 30 -O - -- "$target" 2>&1) || {
-        code=$?
-        if test "$code" = 8; then
-          wget -nv -T 30 -O /dev/null -- "$target" 2>&1 | tail -n 1
-          exit 1
-        fi
-        test "$code" != 4 || said=$(LC_ALL=C wget -t 1 -T 30 -O /dev/null -- "$target" 2>&1 | tail -n 1)
+      said=$({
+        heard=$(LC_ALL=C wget "$@" -S -T 30 -O - -- "$target" 2>&1 >&3) && code=0 || code=$?
+        found=${heard#*  HTTP/* }
+        # It fails for any other status too, but after a 2xx only if the body was cut off.
+        case $code:$found in
+          0:[1-5][0-9][0-9]* | [1-9]:[3-5][0-9][0-9]*) printf '\\n%s' "${found%%[!0-9]*}" ;;
+          *) printf '%s\\n' "$heard" | grep . | tail -n 1; exit 3 ;;
+        esac
+      } 3>&1) || {
         printf '%s\\n' "$said"
-        case $said in *refused* | *"server returned error"*) exit 1 ;; esac
+        case $said in *refused*) exit 1 ;; esac
         exit 3
       }
-      found=200
     else
       echo "no HTTP client: curl, python3 or wget is needed" >&2
       exit 3
     fi
+    found=${said##*
+    }
+    said=${said%
+    *}
     # First what it comes down to: of an answer one line is shown.
     test "$found" = \(status) || { printf 'status %s\\n%s\\n' "$found" "$said"; exit 1; }
     printf '%s\\n' "$said"
     """
   }
+
+  /// Leaves only the proxy variables that all three tools read, and none for an address of the step's own host: a
+  /// proxy would ask its own machine.
+  private static let proxy: String = """
+    export https_proxy="${https_proxy-${HTTPS_PROXY-}}" no_proxy="${no_proxy-${NO_PROXY-}}"
+    unset HTTP_PROXY HTTPS_PROXY NO_PROXY ALL_PROXY all_proxy
+    reach_host=${target#*://}
+    reach_host=${reach_host%%[/?#]*}
+    reach_host=${reach_host##*@}
+    case $reach_host in
+      '['*) reach_host=${reach_host#?}; reach_host=${reach_host%%]*} ;;
+      *) reach_host=${reach_host%:*} ;;
+    esac
+    case $reach_host in
+      localhost | localhost.localdomain | *.localhost | 127.* | 0.0.0.0 | ::1 | "${host-}" | "${host_address-}")
+        unset http_proxy https_proxy ;;
+    esac
+    [ "${https_proxy-}" ] || unset https_proxy
+    """
 
   /// `host:port`, `[address]:port` into `$reach_host` and `$reach_port`.
   private static let split = """

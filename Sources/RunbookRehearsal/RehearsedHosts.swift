@@ -101,6 +101,7 @@ final class RehearsedHosts: Sendable {
     let status = status(probe, step, place)
     // `not` swaps the two answers that a host can give.
     let raw = probe.isNegated && status < 2 ? 1 - status : status
+    if raw == 1, probe.says != nil, probe.isNegated || probe.stage == .unless { return .init(output: "") }
     return .init(status: raw, output: raw == 1 ? "" : probe.says ?? "")
   }
 

@@ -258,8 +258,8 @@ final class SimulatedLink: HostLink {
     default: answer = .cannotTell
     }
     if let says = probe.says, answer == .holds {
-      answer = result.output.contains(says) ? .holds : .doesNotHold
-    } else if probe.says != nil, probe.isNegated, !result.output.isEmpty {
+      answer = SaidText(says).isIn(result.output) ? .holds : .doesNotHold
+    } else if probe.says != nil, probe.isNegated || probe.stage == .unless {
       answer = .cannotTell
     }
     if probe.isNegated {

@@ -13,7 +13,7 @@ struct EffectFormTests {
     "Check.remedy", "Check.isVerdict", "Step.keepsNothing",
     // They become part of the action's script, or of a name's value.
     "Step.validate", "Step.parentsMode", "Step.userEnvironment", "OutputDeclaration.isNotSecret",
-    "PointOfNoReturn.overrideFile",
+    "PointOfNoReturn.overrideFile", "Step.sourceMode",
     // It only refuses a group.
     "GroupDeclaration.isSingle",
   ]

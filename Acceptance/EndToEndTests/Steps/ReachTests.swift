@@ -30,7 +30,7 @@ struct ReachTests {
   }
 
   /// The exit status of a run of that check, and what it said.
-  private func ask(_ check: String, only tool: String) async throws -> (status: Int, said: String) {
+  private func ask(_ check: String, only tool: String, setting: String = "") async throws -> (status: Int, said: String) {
     let place = try Workplace()
     try place.writeRunbook("ask", "step ask { check \(check) }")
     let bin = place.directory + "/bin"
@@ -38,7 +38,7 @@ struct ReachTests {
       "mkdir bin && ln -s /usr/bin/* /bin/* bin/ 2>/dev/null; cd bin && rm -f -- *curl* wget* python3*"
         + (tool.isEmpty ? "" : " && ln -s /usr/bin/\(tool) \(tool)"))
     #expect(made.status == 0, "\(made.text)")
-    let result = try await place.shell("PATH='\(bin)' \"$reprise\" run ask")
+    let result = try await place.shell("\(setting) PATH='\(bin)' \"$reprise\" run ask")
     return (Int(result.status), result.text)
   }
 
@@ -61,6 +61,29 @@ struct ReachTests {
     #expect(refused.said.contains("503"), "\(refused.said)")
     let turned = try await ask("not http \"http://127.0.0.1:\(other)/health\"", only: tool)
     #expect(turned.status == 0, "\(turned.said)")
+  }
+
+  @Test(.timeLimit(.minutes(2)), arguments: tools)
+  func everyToolJudgesTheFirstAnswerOfTheHostItself(_ tool: String) async throws {
+    let (well, port) = try Self.serve("200 OK")
+    let (moved, other) = try Self.serve("302 Found\r\nLocation: http://127.0.0.1:\(port)/")
+    let (closed, dead) = try Loopback.listen()
+    close(closed)
+    defer {
+      for descriptor in [well, moved] {
+        shutdown(descriptor, Int32(SHUT_RDWR))
+        close(descriptor)
+      }
+    }
+    let url = "http \"http://127.0.0.1:\(other)/\""
+    #expect(try await ask(url, only: tool).said.contains("status 302"))
+    #expect(try await ask(url + " is 302", only: tool).status == 0)
+    #expect(try await ask("http \"http://ada:x@127.0.0.1:\(port)/a[1]\"", only: tool).status == 0)
+    let proxy = "no_proxy= NO_PROXY= http_proxy=http://127.0.0.1:\(port)"
+    for name in ["localhost", "127.0.0.1"] {
+      let asked = try await ask("http \"http://\(name):\(dead)/\"", only: tool, setting: proxy)
+      #expect(asked.status == 1, "\(asked.said)")
+    }
   }
 
   @Test(.timeLimit(.minutes(2)), .enabled(if: !tools.isEmpty, "none is here"), arguments: tools)

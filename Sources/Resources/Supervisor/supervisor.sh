@@ -1081,10 +1081,11 @@ _keep_output() {
 # _take_code STATUS: sets _code. ksh adds 256 to a signal's number.
 _take_code() { _code=$(($1 < 256 ? $1 : $1 - 128)); }
 
-# _has_text FILE TEXT: searches its first MiB. Leaves _text empty if the file can't be read.
+# _has_text FILE SAYS: searches its first MiB, with the test that SaidText has written. Leaves _text empty if the file can't
+# be read. The subshell is a fork.
 _has_text() {
   _text=$(head -c 1048576 "$1" && echo .)
-  case ${_text%.} in *"$2"*) ;; *) false ;; esac
+  (LC_ALL=C && set -- "${_text%.}" "$2" && eval "$2")
 } 2>/dev/null
 
 # _judge SAYS KIND: sets _answer for the probe that has just ended. Its status counts only if it provably is the
@@ -1107,11 +1108,8 @@ _judge() {
     return
   fi
   case $_code in 0) _answer=h ;; 1) _answer=d ;; esac
-  # Under `not … says`, only a silent 1 is an answer, as from pgrep. Any output then is a complaint, as from a docker
-  # without its daemon, and that it lacks the text proves nothing.
-  case $_code:${1:+$2} in
-    1:?1) if [ -s "$_printed" ] || [ -s "$_complained" ] || [ "$_mark" = - ]; then _answer=c; fi ;;
-  esac
+  # A command that has failed, as docker does without its daemon, has not answered. So it opens no `not` or `unless`.
+  case $_code:${1:+$2} in 1:?1 | 1:u0) _answer=c ;; esac
   if [ "$1" ] && [ "$_answer" = h ]; then
     _has_text "$_printed" "$1" && return
     _answer=d

@@ -39,8 +39,8 @@ struct CheckText {
   /// status may be a failure of the tool. But many tools have their own: systemctl gives 3 for a stopped
   /// unit, pg_isready 2. Nil if the check gave an answer, or is not a one-line command.
   static func translation(_ check: Check, _ answer: ProbeAnswer) -> (line: String, ending: String)? {
-    guard answer.answer == .cannotTell, !answer.timedOut, (2...125).contains(answer.status),
-      case .code(let code, _) = check.subject, code.isShell,
+    guard answer.answer == .cannotTell, !answer.timedOut, case .code(let code, let says) = check.subject,
+      ((says == nil ? 2 : 1)...125).contains(answer.status), code.isShell,
       !code.text.contains("\n"), !code.text.contains("exit ")
     else { return nil }
     let keyword: String
@@ -52,14 +52,15 @@ struct CheckText {
     }
     // If a false "no" would let an action run, map only this one status to 1.
     let isOpen = answer.stage == .unless || check.isNegated
-    let exit = isOpen ? "exit $(($? == \(answer.status) ? 1 : $?))" : "exit 1"
-    return (keyword + (check.isNegated ? " not" : "") + " `\(code.text) || \(exit)`", "|| " + exit)
+    let exit = !isOpen ? "exit 1" : says != nil ? "test $? = \(answer.status)" : "exit $(($? == \(answer.status) ? 1 : $?))"
+    let line = keyword + (check.isNegated ? " not" : "") + " `\(code.text) || \(exit)`"
+    return (line + (says == nil ? "" : " says …"), "|| " + exit)
   }
 
   /// Its status has decided a `says`, so the output may well show the wanted text.
   private static func hasFailedToSay(_ check: Check, _ answer: ProbeAnswer) -> Bool {
     guard case .code(_, .some) = check.subject else { return false }
-    return answer.status == 1 && answer.answer == (check.isNegated ? .cannotTell : .doesNotHold)
+    return answer.status == 1 && answer.answer == (check.isNegated || answer.stage == .unless ? .cannotTell : .doesNotHold)
   }
 
   /// The check's text without backticks and without a leading `not`, which the caller adds.

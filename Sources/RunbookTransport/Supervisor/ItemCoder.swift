@@ -18,8 +18,9 @@ struct ItemCoder {
       return setUp(script, &pieces) + "_a \(timeout ?? 0) \(codes[script.text] ?? 0)&&".utf8
     case .probe(let probe):
       let words = "\(probe.stage.letter) \(probe.index) \(probe.limit)"
+      let says = probe.says.map { SaidText($0).shellTest { ShellWord.quote($0) } } ?? []
       return setUp(probe.script, &pieces, isProbe: true) + "_q \(words) \(probe.isNegated ? 1 : 0) ".utf8
-        + ShellWord.quote(probe.says ?? "") + " \(codes[probe.script.text] ?? 0)&&".utf8
+        + ShellWord.quote(says) + " \(codes[probe.script.text] ?? 0)&&".utf8
     }
   }
 

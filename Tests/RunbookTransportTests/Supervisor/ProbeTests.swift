@@ -17,7 +17,7 @@ struct ProbeTests {
         (.ask(.check, "exit 1"), .doesNotHold),
         (.ask(.check, "exit 2"), .cannotTell),
         (.ask(.check, "kill -9 $$"), .cannotTell),
-        (.ask(.check, "echo abc", says: "b"), .holds),
+        (.ask(.check, "echo a b c", says: "b"), .holds),
         (.ask(.check, "echo abc", says: "*"), .doesNotHold),
         (.ask(.check, "printf 'a\\nit'\\''s\\n'", says: "a\nit's"), .holds),
         (.ask(.check, "echo abc; exit 1", says: "b"), .doesNotHold),
@@ -26,7 +26,7 @@ struct ProbeTests {
         (.ask(.check, "true", isNegated: true), .doesNotHold),
         (.ask(.check, "exit 2", isNegated: true), .cannotTell),
         (.ask(.check, "echo x", says: "y", isNegated: true), .holds),
-        (.ask(.check, "exit 1", says: "y", isNegated: true), .holds),
+        (.ask(.check, "exit 1", says: "y", isNegated: true), .cannotTell),
         (.ask(.check, "echo x; exit 1", says: "y", isNegated: true), .cannotTell),
         (.ask(.check, "echo x >&2; exit 1", says: "y", isNegated: true), .cannotTell),
       ]
@@ -38,6 +38,32 @@ struct ProbeTests {
         let answers = try await station.answers("\(number)")
         #expect(answers.map(\.answer) == [expected], "\(item)")
         #expect(try await station.look("\(number)").claim == .absent)
+      }
+    }
+  }
+
+  /// The output, the text, and whether it counts.
+  static let sayings: [(String, String, Bool)] = [
+    ("healthy", "healthy", true), ("unhealthy", "healthy", false), ("healthy_1", "healthy", false),
+    ("unhealthy\nhealthy.\n", "healthy", true), (#"{"a":"up"}"#, "up", true),
+    ("1.10", "1.1", false), ("11.1", "1.1", false), ("1.1.4", "1.1", false), ("2.1.1", "1.1", false),
+    ("at 1.1.", "1.1", true), ("nginx/1.1.4", "1.1.", true), ("0.5", "5", false), ("web-10", "web-1", false),
+    ("prêté", "prêt", false), ("prêt\u{A0}!", "prêt", true), ("«prêt»", "prêt", true),
+    ("неготов", "готов", false), ("не готов", "готов", true), ("готовы", "готов", false), ("服务正常运行", "正常", true),
+    ("\u{1B}[1;32mactive\u{1B}[0m", "active", true), ("[app]x", "[app]", true), ("a", "[a]", false),
+    (#"a\b $2 `x`"#, #"\b $2 `x`"#, true),
+  ]
+
+  @Test(arguments: Flavour.allCases, ["C", "C.UTF-8"])
+  func saysMatchesWholeWordsAndNumbers(_ flavour: Flavour, _ locale: String) async throws {
+    try await Stand.run(flavour) { stand in
+      let station = try await stand.connect()
+      for (number, (output, text, counts)) in Self.sayings.enumerated() {
+        let probe = Exchange.Item.ask(.check, #"printf %s "$output""#, says: text)
+        _ = try await station.exchange("\(number)", [probe], ["output": output, "LC_ALL": locale])
+        let answers = try await station.answers("\(number)").map(\.answer)
+        #expect(answers == [counts ? .holds : .doesNotHold], "\(text) in \(output)")
+        #expect(SaidText(text).isIn(output) == counts, "simulated: \(text) in \(output)")
       }
     }
   }
