@@ -70,10 +70,10 @@ def test_any_bytes_arrive_up_to_the_limit(desk, hosts):
 @pytest.mark.parametrize(
     ("loop", "warns"),
     [
-        ("cat list | while read h; do EXEC $h 'sort >conf'; done", True),
-        ("cat list | while read h; do timeout 100 EXEC $h 'sort >conf'; done", True),
+        ("cat list | while read h; do EXEC $h 'truncate -s0 conf'; done", True),
+        ("cat list | while read h; do timeout 100 EXEC $h 'truncate -s0 conf'; done", True),
         ("cat list | while read h; do EXEC $h --no-stdin 'dd of=conf'; done", False),
-        ("while read h; do EXEC $h 'sort >conf'; done < list", False),
+        ("while read h; do EXEC $h 'truncate -s0 conf'; done < list", False),
     ],
 )
 def test_a_loop_keeps_its_lines(desk, hosts, program, loop, warns):
@@ -82,10 +82,19 @@ def test_a_loop_keeps_its_lines(desk, hosts, program, loop, warns):
     assert confs(hosts) == ["", ""]
 
 
+def test_pgrep_does_not_find_the_shell_of_its_command(desk, hosts):
+    # Session 0 is that of the command. The engine shares this machine, and has the pattern too.
+    shell(desk, "EXEC a 'pgrep -s 0 -af absent-daemon >found; true'")
+    assert (hosts[0].home / "found").read_text() == ""
+
+
 @pytest.mark.parametrize(
     "script",
     [
         "echo new | { EXEC all tee conf; exit; }",
+        "echo new | { EXEC all 'sort > conf'; exit; }",
+        "echo new | { EXEC all -- sort -o conf; exit; }",
+        "printf 'a\\nb\\n' >list; { read h; EXEC $h 'gzip >conf'; } <list",
         "false | EXEC all 'cat > conf'",
         "EXEC a tee conf",
         "false | EXEC a 'cd . && cat - >conf'",

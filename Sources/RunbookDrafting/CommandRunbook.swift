@@ -84,7 +84,7 @@ package struct CommandRunbook {
       step command on \(group) {
         run ```
           #!/bin/sh
-          \(seal == nil ? #"exec /bin/sh -uc "$exec_command""# : piping)
+          \(seal == nil ? "exec " + shell : piping)
         ```
         no rollback "a command has none"
         \(command.user.map { "as " + $0.literal } ?? "")
@@ -102,11 +102,14 @@ package struct CommandRunbook {
       """
   }
 
+  /// The command stays out of the shell's arguments, where `pgrep -f` and `pkill -f` would find it.
+  private static let shell: String = #"/bin/sh -uc 'eval "$exec_command"'"#
+
   /// Tries `base64` first: without it, the command would run on an empty input.
   private static let piping: String = [
     #": "$\#(AdHocCommand.inputSeal)""#, "base64 -d < /dev/null || exit",
     #"set -- "${exec_input#\#(PipedInput.prefix)}""#, "unset exec_input",
-    #"printf %s "$1" | base64 -d 2> /dev/null | /bin/sh -uc "$exec_command""#,
+    #"printf %s "$1" | base64 -d 2> /dev/null | \#(shell)"#,
   ].joined(separator: "; ")
 
   private static func declarations(forSeal seal: String) -> String {

@@ -10,6 +10,11 @@ package enum InputReaders {
     occur(in: script, isKept: false, depth: 0)
   }
 
+  /// Whether the script sends output to a file that it empties first. Any program may compute that output from its input.
+  package static func mayEmptyFile(_ script: String) -> Bool {
+    script.contains(/(?:^|[^2>])>\|?\s*+(?!\/dev\/)[^&>(]|\bsponge\s|\bsort\b[^;&|]*\s(?:-\w*o|--output)/)
+  }
+
   /// - Parameter isKept: the script's output goes to a file or a pipe.
   private static func occur(in script: String, isKept: Bool, depth: Int) -> Bool {
     let word =

@@ -21,6 +21,11 @@ struct StandardInputOptions: ParsableArguments {
     if InputReaders.occur(in: code) {
       throw .usage("the command needs input, and would get none; nothing was run", help: help)
     }
+    if [.unclear, .callers].contains(use), InputReaders.mayEmptyFile(code) {
+      throw .usage(
+        "the command writes a file, and a loop or script may be reading its input; nothing was run",
+        help: help)
+    }
     if use == .unclear {
       Output.error.write(
         "warning: the command gets no input: a loop or script may be reading it\n  = help: \(help)\n"
