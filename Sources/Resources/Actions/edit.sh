@@ -7,6 +7,10 @@
 #
 # INI dialects differ in how a value continues and in which spellings of a key are the same. The file's name tells some
 # of them. Where an edit depends on the dialect and that is not known, the edit is refused.
+#
+# sshd takes the first value of most keywords, and every line after a `Match` belongs to that block. So a global line goes above
+# the first `Match`, and above any other value of its keyword. A line is global unless it is indented, or its step sets a `Match`
+# before it.
 
 # shellcheck disable=SC2154 # `_path` and `reprise_…` come from the other files and the engine
 
@@ -60,6 +64,7 @@ reprise_find_matches() {
 #   indentation   what a new line must keep, so that an indented line after it does not become its continuation
 reprise_apply_edits() {
   case $_path in
+    */sshd_config | */sshd_config.d/*.conf) _dialect=sshd ;;
     */systemd/* | *.service | *.socket | *.timer | *.mount | *.target | *.network) _dialect=systemd ;;
     */openssl*.cnf | */ssl/*.cnf | */pki/*.cnf) _dialect= ;;
     *.cnf) _dialect=mysql ;;
@@ -94,7 +99,34 @@ reprise_apply_edits() {
       quote = index(name "\"", "\"")
       return dialect == "mysql" || dialect == "caseless" ? tolower(substr(name, 1, quote)) substr(name, quote + 1) : name
     }
-    function covers(e, n) { return section[e] == "" || folded(within[n]) == folded(section[e]) && !(n in header) }
+    function covers(e, n) {
+      if (e in global) return n < firstMatch
+      return section[e] == "" || folded(within[n]) == folded(section[e]) && !(n in header)
+    }
+    function keyword(text) { sub(/^[ \t]+/, "", text); sub(/[ \t=].*/, "", text); return tolower(text) }
+    function findGlobals(e, n) {
+      for (firstMatch = 1; firstMatch <= count && keyword(text[firstMatch]) != "match"; firstMatch++) continue
+      for (lastGlobal = firstMatch - 1; firstMatch <= count && lastGlobal > 0 && isBare(lastGlobal); lastGlobal--) continue
+      for (e = 1; e <= edits; e++) {
+        if (verb[e] != "set") continue
+        if (keyword(line[e]) == "match") return
+        if (section[e] == "" && line[e] ~ /^[A-Za-z]/) global[e] = 1
+      }
+    }
+    function rival(e, n) {
+      if (keyword(line[e]) ~ /^(acceptenv|(allow|deny)(groups|users)|host(certificate|key)|include|listenaddress|port|subsystem)$/) return 0
+      for (n = 1; n < firstMatch; n++) if (keyword(text[n]) == keyword(line[e])) return n in taken || n in wanted && text[n] != line[e] ? 0 : n
+      return 0
+    }
+    function placeGlobal(e, n, first) {
+      first = rival(e)
+      if (first && fits(e, first)) return first
+      if (n && (!first || n < first)) return n
+      if (n && !isBare(n)) gone[n] = e
+      n = first ? first - 1 : lastGlobal
+      if (!(("", line[e]) in done)) added[n] = added[n] line[e] eol
+      return -1
+    }
     function isByKey(e) {
       return section[e] != "" && pattern[e] == "" && line[e] != "" && (verb[e] == "set" || !hasKey(line[e]))
     }
@@ -183,6 +215,7 @@ reprise_apply_edits() {
     }
     function set(e, n, new) {
       for (n = count; n > 0 && !fits(e, n); n--) continue
+      if (e in global && (n = placeGlobal(e, n)) < 0) return
       if (n > 0) {
         requireOwnKey(e, n)
         taken[n] = e; setAt[e] = n
@@ -220,6 +253,7 @@ reprise_apply_edits() {
         if (verb[e] == "set" && (section[e] line[e]) ~ "[\200-\377]") isWide = 1
       }
       load()
+      if (dialect == "sshd") findGlobals()
       for (e = 1; e <= edits; e++) for (n = 1; n <= count && verb[e] == "set"; n++) if (covers(e, n) && text[n] == line[e]) wanted[n] = 1
       for (e = 1; e <= edits; e++) if (verb[e] == "set") { set(e); done[section[e], line[e]] = 1 }
       for (e = 1; e <= edits; e++) for (n = 1; n <= count && verb[e] == "remove"; n++) if (!(n in wanted) && fits(e, n)) { requireOwnKey(e, n); gone[n] = e }
@@ -231,6 +265,7 @@ reprise_apply_edits() {
       }
       for (e = 1; e <= edits; e++) requireOneSpelling(e)
       printf "%s", mark
+      emit(added[0])
       for (n = 1; n <= count + 1; n++) {
         if (n <= count && !(n in gone)) emit(text[n] ending[n])
         emit(added[n])
