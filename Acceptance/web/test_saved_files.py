@@ -85,11 +85,18 @@ class SavedFiles(ServedTest):
             ('{"v": "1.10 é", "items": ["a", 2]}', "utf-16"),
             ("---\nv: 1.10 é # why\nitems:\n  - a\n  - '2'\n", "utf-8"),
             ('v: "1.10 é"\r\nitems: [a, 2] \r\n', "utf-8-sig"),
-            ("# all\nexport v='1.10 é'\nitems = a,2", "cp1252"),
+            ("# all\nexport v='1.10 é'\nitems = a,2", "utf-8"),
         ):
             seen = self.save("seen", "")
             self.place.reprise("run", "r", f"--input=@{self.save('in', text, encoding)}")
             self.assertEqual(seen.read_text(), "1.10 é|a\n2", text)
+
+    def test_a_code_page_is_not_guessed(self):
+        self.place.write("r", SHOW)
+        file = self.save("in", "items: [a]\nv: Привет\n", "cp1251")
+        said = self.place.reprise("run", "r", f"--input=@{file}", status=64)
+        self.assertRegex(said, "line 2 of .* is not UTF-8")
+        self.assertFalse((self.place.runbooks / "seen").exists())
 
     def test_a_typed_input_wins_and_a_resume_needs_no_file(self):
         self.place.write("r", SHOW)

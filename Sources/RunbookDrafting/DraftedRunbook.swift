@@ -64,7 +64,9 @@ struct DraftedRunbook {
     /// Whether it is a yes or no, not a text.
     var isDecision: Bool = false
 
-    var isSecret: Bool { !isDecision && TypedSecrets.isSecret(name: name) }
+    var isSecret: Bool {
+      !isDecision && (TypedSecrets.isSecret(name: name) || CredentialName.fits(name))
+    }
   }
 
   var name: String

@@ -59,7 +59,8 @@ extension ExchangeBuilder {
       ActionContext(
         text: { state.text($0, for: id, environment: step.environment) },
         mentionsSecret: { !script($0, id, step).secrets.isEmpty },
-        transferred: localPath(of: id).flatMap { state.files[state.fileSlot(of: id, path: $0)] }))
+        transferred: localPath(of: id).flatMap { state.files[state.fileSlot(of: id, path: $0)] },
+        sourceMode: step.sourceMode))
     if step.validate != nil { values["reprise_validate"] = "yes" }
     values["reprise_parents"] = step.parentsMode
     if action.handover != nil { values["reprise_handover"] = action.name }

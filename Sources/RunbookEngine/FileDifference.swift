@@ -15,6 +15,7 @@ struct FileDifference {
   let hasSecret: Bool
   /// The declared secrets whose values are not known. Any line that the file has now may contain one.
   var unreadable: [String] = []
+  var privacy: DiffPrivacy = DiffPrivacy(source: .everyone)
 
   /// The number of context lines that the host prints around each change.
   static func context(_ redactor: Redactor) -> Int { redactor.isEmpty ? context : wideContext }
@@ -35,6 +36,7 @@ struct FileDifference {
     let isUnsearched: Bool = !redactor.isEmpty && answer.isTruncated && present.count < Self.searchedBytes
     var shown = shown(
       Array(lines[..<(mark ?? lines.endIndex)]), isWhole: isWhole, hidesOld: isUnsearched || holdsSecret(present))
+    shown = privacy.hiding(in: shown, oldMode: old.mode, newMode: new.mode)
     if !isWhole { shown.append("\\ The rest of the diff exceeds the size limit.") }
     return FileChange(
       oldMode: old.mode, oldOwner: old.owner, mode: new.mode, owner: new.owner, lines: shown)

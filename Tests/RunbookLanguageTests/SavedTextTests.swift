@@ -6,12 +6,20 @@ import Testing
 
 @Suite struct SavedTextTests {
   @Test(
-    arguments: [String.Encoding.utf8, .utf16, .utf16BigEndian, .utf16LittleEndian, .windowsCP1252],
+    arguments: [String.Encoding.utf8, .utf16, .utf16BigEndian, .utf16LittleEndian],
     ["\n", "\r\n", "\r"])
   func decodesWhatFoundationEncodes(_ encoding: String.Encoding, _ ending: String) throws {
     let text = "name\nNœud “été” 5 € Ÿ\n"
     let saved = try #require(text.replacing("\n", with: ending).data(using: encoding))
     #expect(SavedText.normalized(Array(saved)) == Array(text.utf8))
+  }
+
+  @Test(arguments: [String.Encoding.windowsCP1251, .windowsCP1252])
+  func noCodePageIsGuessed(_ encoding: String.Encoding) throws {
+    let text = "name,note\na," + (encoding == .windowsCP1251 ? "Привет" : "été")
+    let saved = Array(try #require(text.data(using: encoding)))
+    #expect(SourceFile(name: "f", bytes: saved).normalized.invalidLine == 2)
+    #expect(try HostSelection(saved).codes == [.notUTF8])
   }
 
   @Test func mixedEncodingsAreRefused() throws {

@@ -29,7 +29,8 @@ reprise_foresee_rights() {
     case $_wanted in '' | ":$_group") ;; *) set -- "${_wanted#:}" ;; esac
     _will=$_user:$*
   else
-    _bits=$((0644)) _will=$reprise_owner
+    reprise_find_default_mode
+    _bits=$((0$_default_mode)) _will=$reprise_owner
     if [ -z "${reprise_local-}" ]; then reprise_closed=${reprise_closed:+go-rwx}; fi
   fi
   if [ -n "$reprise_mode" ]; then

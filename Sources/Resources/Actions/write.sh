@@ -4,8 +4,9 @@
 #      reprise_mode     octal mode, or empty: the old file's
 #      reprise_owner    user:group, or empty: the old file's
 #      reprise_closed   `chmod` argument that restricts the file if no mode is given, or empty
-#      reprise_local    the file that `upload` copies, for messages. Unset for `write`, where a non-empty
-#                       reprise_closed means that the content has a secret
+#      reprise_local    the file that is copied, for messages. If it is unset, a non-empty reprise_closed means that
+#                       the content has a secret
+#      reprise_is_printed  not empty if code of the runbook prints the content
 #      reprise_parents  the octal mode for missing directories above the file; unset if none may be created
 #      content          a function (put after this text) that prints the new content
 
@@ -173,6 +174,12 @@ reprise_examine() {
   fi
 }
 
+# Sets _default_mode for a file without `mode`. Code may print a private file, so it obeys the umask, as a redirection does.
+reprise_find_default_mode() {
+  _default_mode=644
+  if [ -n "${reprise_is_printed-}" ]; then _default_mode=$(printf %o "$((0644 & ~0$(umask)))"); fi
+}
+
 # Makes ./$_name the complete new file, and sets _left to its state.
 reprise_build() {
   reprise_create "./$_name" "$_flags"
@@ -184,7 +191,8 @@ reprise_build() {
   if [ -n "$_before" ]; then
     reprise_copy_remembered "../$_name" "./$_name"
   else
-    chmod -- "${reprise_mode:-0644}" "./$_name"
+    reprise_find_default_mode
+    chmod -- "${reprise_mode:-0$_default_mode}" "./$_name"
     # A new file with a secret is closed to its group too, since nobody chose that group.
     if [ -z "${reprise_local-}" ]; then reprise_closed=${reprise_closed:+go-rwx}; fi
   fi

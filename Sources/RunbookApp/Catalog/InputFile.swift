@@ -16,7 +16,7 @@ package struct InputFile {
 
   package init(_ file: SourceFile) throws(CommandError) {
     path = file.name
-    let bytes = file.normalized.bytes
+    let bytes = try file.decoded().bytes
     guard bytes.count <= Limits.inputFileBytes, !bytes.contains(0),
       let text = String(validating: bytes, as: UTF8.self)
     else {

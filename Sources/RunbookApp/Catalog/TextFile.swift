@@ -14,7 +14,9 @@ package enum TextFile {
   ) throws(CommandError) -> SourceFile {
     if let bytes = BuiltInRunbooks.file(path) { return SourceFile(name: path, bytes: bytes) }
     do throws(LocalFileProblem) {
-      return SourceFile(name: path, bytes: try bytes(of: path, mayWait: isTyped))
+      var status = stat()
+      let mode = stat(path, &status) == 0 ? Int(status.st_mode) : 0
+      return SourceFile(name: path, bytes: try bytes(of: path, mayWait: isTyped), mode: mode)
     } catch {
       throw .unreadable(path: path, reason: error.reason, help: help)
     }

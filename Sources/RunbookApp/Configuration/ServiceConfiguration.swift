@@ -107,7 +107,7 @@ package struct ServiceConfiguration: Sendable {
     throws(CommandError) -> Configuration
   {
     let text = String(
-      decoding: try TextFile.read(path, isTyped: mayWait).normalized.bytes, as: UTF8.self)
+      decoding: try TextFile.read(path, isTyped: mayWait).decoded().bytes, as: UTF8.self)
     if let known, known.text == text { return known }
     do throws(ConfigurationFile.Mistake) {
       let configuration = try Configuration(text, path: path)

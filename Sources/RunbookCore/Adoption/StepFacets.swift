@@ -90,6 +90,7 @@ struct StepFacets {
     if step.isUndoneAtEnd ?? false { add("rollback", "at end") }
     if step.isUndoneAnytime == true { add("rollback", "anytime") }
     add("parents", step.parentsMode)
+    add("source mode", step.sourceMode.map { "0" + String($0, radix: 8) })
     add("validate", step.validate?.text)
     add("apply", step.apply?.text)
     for output in step.outputs { add("output", text(of: output)) }

@@ -160,7 +160,8 @@ actor TaskProber {
       if step.hasFile, let answer = reply.answers.last {
         let difference = FileDifference(
           redactor: vault.redactor, hasSecret: builder.writesSecret(id, step),
-          unreadable: unreadable)
+          unreadable: unreadable,
+          privacy: DiffPrivacy(of: id, step, uploading: source?.digest.mode, in: state))
         if let path, let listing = source?.listing {
           row.change = try await change(of: listing, in: path, answer, difference, id, builder)
         } else if !step.hasDirectory {
@@ -239,7 +240,9 @@ actor TaskProber {
       exchange.environment["reprise_path"]? += entry.path
       exchange.environment["reprise_owed"] = nil
       exchange.environment["reprise_is_entry"] = "yes"
-      lines += try await ask(exchange, for: id).answers.last.flatMap(difference.change)?.lines ?? []
+      var own: FileDifference = difference
+      own.privacy = DiffPrivacy(source: DiffPrivacy.Source(mode: digest.mode))
+      lines += try await ask(exchange, for: id).answers.last.flatMap(own.change)?.lines ?? []
     }
     if lines.isEmpty {
       lines = ["\\ Up to date, but an earlier run changed it without applying it."]

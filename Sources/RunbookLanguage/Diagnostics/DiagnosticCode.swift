@@ -107,6 +107,7 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case badInput = "R503"
   case badConstraint = "R504"
   case openInput = "R505"
+  case credentialInput = "R506"
 }
 
 /// The texts of `reprise check --explain CODE`.
@@ -227,6 +228,12 @@ extension DiagnosticCode {
       """
     A warning of `reprise check`. Whoever may start the runbook from the page or the API chooses this value, and with \
     it a file, a server or hosts. Limit it with `in` or `matching`, or mark it `restricted` or `reserved`.
+    """,
+    .credentialInput:
+      """
+    An input is stored with its run, and shown in reports, pages and notifications. So a text input \
+    can't be named like a password, a token or a key. Declare a `secret`, which is masked and never \
+    stored. If the value only names a credential, say so: `tls_secret_name`, `token_file`.
     """,
   ]
 }
@@ -524,7 +531,8 @@ extension DiagnosticCode {
     """,
     .missingFile:
       """
-    A file with code or content must be readable when the runbook is compiled. A missing \
+    A file with code or content must be readable when the runbook is compiled, and a file of a \
+    `shell … from directory` by everyone, since its copy on the hosts is. A missing \
     `upload` file is only a warning, because it may be created later; if it is still missing \
     when its step starts, the run fails partway through.
     """,

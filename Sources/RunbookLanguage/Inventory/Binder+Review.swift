@@ -114,7 +114,7 @@ extension Binder {
     guard !diagnostics.hasErrors else { return }
     warnAboutAddresses(inventory)
     for case .column(let column, let origin) in plan.questions
-    where AnsibleVariables.looksSecret(column) {
+    where CredentialName.fits(column) {
       report(
         .unusableVariable, "`\(column)` looks like a credential, and is stored with the run",
         at: origin, help: "declare it as a `secret` instead", severity: .warning)

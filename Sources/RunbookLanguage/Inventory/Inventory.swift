@@ -96,7 +96,7 @@ package struct Inventory: Sendable {
 
   /// Whether a cleaned column name mentions a credential, as `password__root_` does.
   static func mayHoldCredentials(_ column: String) -> Bool {
-    AnsibleVariables.looksSecret(column)
+    CredentialName.fits(column)
       || ["passw", "mot_de_passe", "kennwort"].contains { column.contains($0) }
   }
 

@@ -63,6 +63,9 @@ struct StepLowering: FilePass {
     if !withoutDefault.isEmpty { step.outputsInRollback = withoutDefault }
     (step.validate, step.builtInRollbackChecks) = (validate, rollbackChecks)
     step.parentsMode = syntax.action?.parents.map { literalRules.mode(of: $0) }
+    if case .write(let write)? = syntax.action, case .file(let path, _)? = write.content {
+      step.sourceMode = path.literal.flatMap(loader.text)?.privateMode
+    }
     if syntax.rollbackAtEnd != nil { step.isUndoneAtEnd = true }
     if syntax.rollbackAnytime != nil { step.isUndoneAnytime = true }
     step.apply = syntax.apply.map {

@@ -26,6 +26,7 @@ struct CodeDirectories: FilePass {
   private func files(in root: String) throws(Problem) -> [CodeDirectory.File] {
     var size = 0
     var files: [CodeDirectory.File] = []
+    var hidden: String?
     for path in try paths(in: root) {
       let name = root + "/" + path
       guard let file = loader.text(name) else {
@@ -42,7 +43,15 @@ struct CodeDirectories: FilePass {
           code: .notUTF8, message: "`\(name)` is not UTF-8 text",
           help: "save it as UTF-8; copy a binary to the host with `upload`")
       }
+      if hidden == nil, file.privateMode.map({ $0 & 0o004 == 0 }) == true { hidden = name }
       files.append(CodeDirectory.File(path: path, text: Self.script(text, at: path) ?? text))
+    }
+    if let hidden {
+      throw Problem(
+        code: .missingFile,
+        message: "`\(hidden)` is private, but every user of a host could read its copy",
+        help: "move it out of `\(root)`, and `upload` it; or if nothing there is secret: "
+          + "chmod -R a+rX " + ShellQuoting.word(root))
     }
     guard !files.isEmpty else {
       throw Problem(code: .emptyCode, message: "`\(root)` has no files", help: "add the code to it")

@@ -34,6 +34,13 @@ struct Declarer: FilePass {
   private func declare(_ input: InputSyntax) {
     let type = input.type ?? input.defaultValue?.value.type ?? .string
     if !input.isUntyped { checkDefault(input.defaultValue, type) }
+    if type == .string, input.limits["in"] == nil, CredentialName.fits(input.name.text) {
+      report(
+        .credentialInput,
+        "`\(input.name.text)` is named like a credential, but an input is stored and shown",
+        input.name.range,
+        help: "write `secret \(input.name.text) from prompt`, or give it another name")
+    }
     symbols.declare(
       input.name,
       symbol(

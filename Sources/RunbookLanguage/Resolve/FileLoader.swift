@@ -42,7 +42,7 @@ final class FileLoader {
   func script(_ file: SourceFile) -> SourceFile {
     guard let index = sources.firstIndex(where: { $0.name == file.name }) else { return file }
     if !sources[index].isScript {
-      sources[index] = SourceFile(name: file.name, bytes: file.bytes, isScript: true)
+      sources[index] = SourceFile(name: file.name, bytes: file.bytes, isScript: true, mode: file.privateMode ?? 0o644)
     }
     return sources[index]
   }

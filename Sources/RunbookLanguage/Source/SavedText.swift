@@ -4,9 +4,10 @@ import RunbookPlan
 package enum SavedText {
   /// The text as UTF-8, without a byte order mark and with LF line endings.
   ///
-  /// Bytes in no single known encoding are kept, so that the caller can report where they are.
+  /// No code page is guessed, since the same bytes are `Привет` in one and `Ïðèâåò` in another. Such bytes are kept, so that
+  /// the caller can report where they are.
   package static func normalized(_ bytes: [UInt8]) -> [UInt8] {
-    withLineFeeds(fromUnicode(bytes) ?? fromWindows1252(bytes) ?? bytes)
+    withLineFeeds(fromUnicode(bytes) ?? bytes)
   }
 
   /// UTF-8 for text that has a byte order mark or is evidently UTF-16; nil for anything else.
@@ -47,23 +48,6 @@ package enum SavedText {
     return String(validating: units, as: UTF16.self).map { Array($0.utf8) }
   }
 
-  /// The characters 0x80 to 0x9F, where Windows-1252 differs from Latin-1.
-  private static let windows1252: [Unicode.Scalar] = Array(
-    "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8D}Ž\u{8F}\u{90}‘’“”•–—˜™š›œ\u{9D}žŸ".unicodeScalars)
-
-  /// Nil for binary data, and for text that is UTF-8 even in part: decoding would garble that part.
-  private static func fromWindows1252(_ bytes: [UInt8]) -> [UInt8]? {
-    guard String(validating: bytes, as: UTF8.self) == nil, !bytes.contains(0) else { return nil }
-    let hasUTF8 = bytes.split { $0 < 0x80 }.contains {
-      String(validating: $0, as: UTF8.self) != nil
-    }
-    if hasUTF8 { return nil }
-    let scalars = bytes.lazy.map { byte -> Unicode.Scalar in
-      byte & 0xE0 == 0x80 ? windows1252[Int(byte & 0x1F)] : Unicode.Scalar(byte)
-    }
-    return Array(String(String.UnicodeScalarView(scalars)).utf8)
-  }
-
   /// A lone CR is a line ending only in a file where most lines end that way.
   private static func withLineFeeds(_ bytes: [UInt8]) -> [UInt8] {
     guard bytes.contains(0x0D) else { return bytes }
@@ -84,5 +68,12 @@ extension SourceFile {
   package var normalized: SourceFile {
     let text = SavedText.normalized(bytes)
     return text == bytes ? self : SourceFile(name: name, bytes: text)
+  }
+
+  /// The first line, counted from 1, that is not UTF-8.
+  package var invalidLine: Int? {
+    if String(validating: bytes, as: UTF8.self) != nil { return nil }
+    return bytes.split(separator: 0x0A, omittingEmptySubsequences: false)
+      .firstIndex { String(validating: $0, as: UTF8.self) == nil }.map { $0 + 1 }
   }
 }

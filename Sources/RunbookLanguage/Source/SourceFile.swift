@@ -13,8 +13,11 @@ package final class SourceFile: Sendable {
   let lineStarts: [Int]
   /// Whether the whole file is one piece of code, as in `run file "deploy.sh"`.
   package let isScript: Bool
+  /// The file's permissions, if its group or others can't read it.
+  package let privateMode: Int?
 
-  package init(name: String, bytes: [UInt8], isScript: Bool = false) {
+  package init(name: String, bytes: [UInt8], isScript: Bool = false, mode: Int = 0o644) {
+    privateMode = mode & 0o044 == 0o044 ? nil : mode & 0o777
     self.isScript = isScript
     self.name = name
     self.bytes = bytes

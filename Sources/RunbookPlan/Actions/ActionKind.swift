@@ -101,14 +101,17 @@ package struct ActionContext {
   var mentionsSecret: (Code) -> Bool
   /// The transferred file, once the engine has read it.
   var transferred: FileDigest?
+  /// See `Step.sourceMode`.
+  var sourceMode: Int?
 
   package init(
     text: @escaping (Template) -> String, mentionsSecret: @escaping (Code) -> Bool,
-    transferred: FileDigest? = nil
+    transferred: FileDigest? = nil, sourceMode: Int? = nil
   ) {
     self.text = text
     self.mentionsSecret = mentionsSecret
     self.transferred = transferred
+    self.sourceMode = sourceMode
   }
 }
 

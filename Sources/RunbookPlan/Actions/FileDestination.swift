@@ -19,6 +19,12 @@ struct FileDestination: Sendable {
       "reprise_foresee", library: library + [Resource.difference], content: content)
   }
 
+  /// The `chmod` argument that denies access to group and others if they can't read the source file.
+  static func restriction(by mode: Int) -> String {
+    let clauses: [String?] = [mode & 0o040 == 0 ? "g-rwx" : nil, mode & 0o004 == 0 ? "o-rwx" : nil]
+    return clauses.compactMap(\.self).joined(separator: ",")
+  }
+
   let path: Template
   let mode: String?
   let owner: String?

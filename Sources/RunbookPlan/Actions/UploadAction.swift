@@ -22,7 +22,7 @@ struct UploadAction: ActionKind {
 
   func values(_ context: ActionContext) -> [String: String] {
     let digest = context.transferred
-    var values = destination.values(context, restriction: digest?.mode.map(Self.restriction) ?? "")
+    var values = destination.values(context, restriction: digest?.mode.map(FileDestination.restriction) ?? "")
     values["reprise_local"] = context.text(local)
     values["reprise_size"] = String(digest?.size ?? 0)
     values["reprise_sha256"] = digest?.sha256 ?? ""
@@ -41,10 +41,4 @@ struct UploadAction: ActionKind {
 
   var retryGuard: ActionProgram? { FileDestination.retryGuard }
   var rollback: BuiltInRollback? { FileDestination.rollback }
-
-  /// The `chmod` argument that denies access to group and others if they can't read the source file.
-  private static func restriction(by mode: Int) -> String {
-    let clauses: [String?] = [mode & 0o040 == 0 ? "g-rwx" : nil, mode & 0o004 == 0 ? "o-rwx" : nil]
-    return clauses.compactMap(\.self).joined(separator: ",")
-  }
 }

@@ -22,7 +22,10 @@ struct WriteAction: ActionKind {
 
   func values(_ context: ActionContext) -> [String: String] {
     let hasSecret = code.map(context.mentionsSecret) ?? false
-    var values = destination.values(context, restriction: hasSecret ? "o-rwx" : "")
+    let inherited = context.sourceMode.map(FileDestination.restriction)
+    var values = destination.values(context, restriction: inherited ?? (hasSecret ? "o-rwx" : ""))
+    if inherited != nil { values["reprise_local"] = "its source" }
+    if code != nil { values["reprise_is_printed"] = "yes" }
     if case .text(let template) = content { values["reprise_content"] = context.text(template) }
     return values
   }

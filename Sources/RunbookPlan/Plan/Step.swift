@@ -38,6 +38,8 @@ package struct Step: Codable, Hashable, Sendable {
   package var validate: Code?
   /// `parents`: the mode of the directories that a `write` or `upload` creates above its path.
   package var parentsMode: String?
+  /// The permissions of the source of `content from file`, if its group or others can't read it.
+  package var sourceMode: Int?
   /// `rollback { check … }` of an action that undoes itself.
   package var builtInRollbackChecks: [Check]?
   /// The step's own outputs that its rollback reads, and that have no default.

@@ -15,7 +15,7 @@ enum ArgumentFile {
     }
     let path = String(argument.dropFirst())
     if let bytes = known.withLock({ $0[path] }) { return SourceFile(name: path, bytes: bytes) }
-    let file = try TextFile.read(path).normalized
+    let file = try TextFile.read(path).decoded()
     known.withLock { $0[path] = file.bytes }
     return file
   }

@@ -51,20 +51,9 @@ struct AnsibleVariables {
     }
   }
 
-  /// Whether a variable's name suggests that its value is a credential.
-  static func looksSecret(_ name: String) -> Bool {
-    let name = name.lowercased()
-    guard let last = name.split(separator: "_").last else { return false }
-    let endings = [
-      "password", "passwords", "passwd", "passphrase", "secret", "token", "apikey", "api_key",
-      "secret_key", "access_key", "private_key",
-    ]
-    return ["pass", "pw", "pwd"].contains(last) || endings.contains(where: name.hasSuffix)
-  }
-
   /// Ansible's own password variables, and the variables that they are plain aliases of.
   private mutating func findPasswords() {
-    var waiting = variables.keys.filter { $0.hasPrefix("ansible_") && Self.looksSecret($0) }
+    var waiting = variables.keys.filter { $0.hasPrefix("ansible_") && CredentialName.fits($0) }
     while let name = waiting.popLast() {
       guard passwords.insert(name).inserted, let text = variables[name]?.text else { continue }
       for rest in text.split(separator: "{{", omittingEmptySubsequences: false).dropFirst() {
@@ -105,7 +94,7 @@ struct AnsibleVariables {
     if name == "inventory_hostname" { return host }
     budget -= 1
     guard budget >= 0, let value = variables[name], value.elements == nil else { throw .template }
-    if passwords.contains(name) || Self.looksSecret(name) { throw .password }
+    if passwords.contains(name) || CredentialName.fits(name) { throw .password }
     return try text(of: value)
   }
 }

@@ -1,0 +1,66 @@
+"""Nothing becomes more readable than its source, on a host or in a preview."""
+
+import os
+import stat
+
+import pytest
+
+SETTINGS = "user = app\npassword = Hunter2\nport = 5432"
+
+
+def save(desk, name, text, mode):
+    file = desk.runbooks / name
+    file.parent.mkdir(exist_ok=True)
+    file.write_text(text)
+    file.chmod(mode)
+    return file
+
+
+@pytest.mark.parametrize(("mode", "is_shown"), [(0o644, True), (0o640, False), (0o600, False)])
+@pytest.mark.parametrize(
+    ("action", "spelled"),
+    [
+        ('write "HERE/conf" { line "port = 6432" matching "^port" }', "+port = 6432"),
+        ('write "HERE/conf" { line "pool = 5" }', "+pool = 5"),
+        ('write "HERE/conf" { content "pool = 5" }', "+pool = 5"),
+        ('write "HERE/conf" { content `sed s/5432/1/ HERE/conf` }', "@@"),
+        ('write "HERE/new" { content from file "conf" mode "0644" }', "@@"),
+        ('upload "conf" to "HERE/new" { mode "0644" }', "@@"),
+    ],
+)
+def test_a_preview_hides_the_lines_of_a_private_file(desk, mode, is_shown, action, spelled):
+    save(desk, "conf", SETTINGS, mode)
+    desk.write("work", "step s { %s }" % action.replace("HERE", str(desk.runbooks)))
+    said = desk.reprise("plan", "work", "--json")
+    assert spelled in said
+    assert ("Hunter2" in said) == is_shown
+
+
+@pytest.mark.parametrize("is_new", [True, False])
+@pytest.mark.parametrize("mode", [0o600, 0o640, 0o644])
+def test_content_from_a_file_is_as_private_as_that_file(desk, mode, is_new):
+    save(desk, "conf", SETTINGS, mode)
+    copy = desk.runbooks / "copy" if is_new else save(desk, "copy", "old", 0o644)
+    desk.write("work", f'step s {{ write "{copy}" {{ content from file "conf" }} }}')
+    desk.run()
+    assert (copy.read_text(), stat.S_IMODE(copy.stat().st_mode)) == (SETTINGS, mode)
+
+
+@pytest.mark.parametrize(("umask", "mode"), [(0o077, 0o600), (0o022, 0o644), (0o002, 0o644)])
+def test_a_new_file_that_code_prints_obeys_the_umask(desk, umask, mode):
+    copy = desk.runbooks / "copy"
+    desk.write("work", f'step s {{ write "{copy}" {{ content `echo text` }} }}')
+    earlier = os.umask(umask)
+    try:
+        desk.run()
+    finally:
+        os.umask(earlier)
+    assert stat.S_IMODE(copy.stat().st_mode) == mode
+
+
+def test_a_private_file_is_not_copied_with_a_directory_of_code(desk):
+    file = save(desk, "tools/my.cnf", SETTINGS, 0o600)
+    desk.write("work", 'shell tools from directory "tools" step s { check `ls "$tools"` }')
+    assert "`tools/my.cnf` is private" in desk.reprise("run", "work", status=65)
+    file.chmod(0o644)
+    desk.run()

@@ -1,0 +1,14 @@
+/// The names of inputs and inventory variables that suggest a credential as their value.
+package enum CredentialName {
+  private static let lastWords: [Substring] = ["pass", "pw", "pwd"]
+  private static let endings: [String] = [
+    "password", "passwords", "passwd", "passphrase", "secret", "token", "apikey", "api_key",
+    "secret_key", "access_key", "private_key",
+  ]
+
+  package static func fits(_ name: String) -> Bool {
+    let name: String = name.lowercased()
+    guard let last = name.split(separator: "_").last else { return false }
+    return lastWords.contains(last) || endings.contains(where: name.hasSuffix)
+  }
+}
