@@ -37,11 +37,7 @@ struct InventoryFile {
   }
 
   private func parse() throws(CommandError) -> Reading {
-    // Ansible runs every executable in a directory, so a mistyped path must not reach it.
-    let markers = ["group_vars", "host_vars", "hosts", "hosts.ini", "hosts.yml", "hosts.yaml"]
-    if !path.isEmpty,
-      TextFile.names(in: path).contains(where: { markers.contains($0.lowercased()) })
-    {
+    if !path.isEmpty, hasAnsiblesNames || hasOnlyData {
       return (
         nil, [Self.excess(in: path) ?? AnsibleSource.notRun(on: SourceFile(name: path, bytes: []))]
       )
@@ -52,6 +48,19 @@ struct InventoryFile {
         ? "pass an inventory path, absolute or relative to the current directory"
         : "\(declaration.origin.place) declares it; override it with --inventory FILE")
     return Inventory.parse(file, declaration: declaration, sources: sources)
+  }
+
+  /// Ansible runs every executable in a directory, so a mistyped path must not reach it. A directory counts if it has
+  /// one of Ansible's usual names, or only files that can't be run, with INI or YAML among them.
+  private var hasAnsiblesNames: Bool {
+    let markers = ["group_vars", "host_vars", "hosts", "hosts.ini", "hosts.yml", "hosts.yaml"]
+    return TextFile.names(in: path).contains { markers.contains($0.lowercased()) }
+  }
+
+  private var hasOnlyData: Bool {
+    let names: [String] = TextFile.names(in: path).filter { !$0.hasPrefix(".") }
+    return names.contains(where: AnsibleSource.hasDataExtension)
+      && names.allSatisfy { access(Path.join(path, $0), X_OK) != 0 }
   }
 
   /// The first limit that a file exceeds, among those of a directory that Ansible would read.
@@ -78,13 +87,15 @@ struct InventoryFile {
       ? [AnsibleSource.scriptsOnly]
       : AnsibleSource.settings(toRead: TextFile.entries(in: source) ?? [source])
     let verbosity: Int = TextFile.entries(in: source) == nil ? 0 : 3
+    let project: AnsibleProject = AnsibleProject(inventory: source)
+    let extensions: [String] = hasOnlyData && !hasAnsiblesNames ? [AnsibleSource.readsINIFiles] : []
     let command: [String] =
-      plugins + [
+      plugins + extensions + project.settings + [
         "ANSIBLE_INVENTORY_UNPARSED_FAILED=true", AnsibleSource.strictness, "ANSIBLE_NOCOLOR=true",
         "ANSIBLE_FORCE_COLOR=false", "ANSIBLE_INVENTORY_EXPORT=false",
         "ANSIBLE_VERBOSITY=\(verbosity)", "ANSIBLE_VERBOSE_TO_STDERR=true", "LC_ALL=C.UTF-8",
         "ansible-inventory", "-i", Path.whole(source), "--list",
-      ]
+      ] + project.options
     let program: Program
     do throws(Program.Failure) {
       program = try Program.run("env", command, seconds: Limits.inventorySeconds)

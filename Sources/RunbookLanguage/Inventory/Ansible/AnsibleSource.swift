@@ -16,7 +16,7 @@ package enum AnsibleSource {
     !hasDataExtension(file.name) && file.bytes.starts(with: "#!".utf8)
   }
 
-  private static func hasDataExtension(_ path: String) -> Bool {
+  package static func hasDataExtension(_ path: String) -> Bool {
     [".ini", ".yml", ".yaml", ".toml"].contains(where: path.lowercased().hasSuffix)
   }
 
@@ -45,6 +45,10 @@ package enum AnsibleSource {
 
   /// Without this setting, Ansible tries a failed script as an INI file, and may take its commands for hosts.
   package static let scriptsOnly: String = "ANSIBLE_INVENTORY_ENABLED=script"
+
+  /// Ansible 2.14 skips the `.ini` files of a directory, since they may be the settings of a script. This is its list without them.
+  package static let readsINIFiles: String =
+    "ANSIBLE_INVENTORY_IGNORE=.pyc,.pyo,.swp,.bak,~,.rpm,.md,.txt,.rst,.orig,.cfg,.retry"
 
   /// Ansible reads a file as YAML only if its extension is in a list, which has them in lower case.
   package static func settings(toRead paths: [String]) -> [String] {
@@ -82,6 +86,15 @@ package enum AnsibleSource {
   package static func failed(on file: SourceFile, because reason: String, errors: String = "")
     -> Diagnostic
   {
+    if errors.contains("no vault secrets found") || errors.contains("Decryption failed") {
+      return unread(
+        file,
+        "the password of its vault is "
+          + (errors.contains("Decryption failed") ? "wrong" : "missing"),
+        help:
+          "name a file with the password in ANSIBLE_VAULT_PASSWORD_FILE, or as `vault_password_file` in ansible.cfg"
+      )
+    }
     guard let script = ScriptFailure(ansibleErrors: errors) else {
       let isUsual = ["", ".ini", ".yml", ".yaml", ".toml", ".json"].contains(
         fileExtension(of: file.name))

@@ -1,0 +1,41 @@
+"""An Ansible project selects the same hosts from each of its directories."""
+
+import subprocess
+
+import pytest
+
+
+@pytest.fixture
+def project(desk):
+    root = desk.directory
+    files = {
+        "inventory/10-web.ini": "[web]\nweb-1\nweb-2\n[web:vars]\nhands_off=never\n",
+        "host_vars/web-2.yml": "hands_off: always\n",
+        "ansible.cfg": "[defaults]\nvault_password_file = password\n",
+        "password": "sesame\n",
+    }
+    for name, text in files.items():
+        (root / name).parent.mkdir(exist_ok=True)
+        (root / name).write_text(text)
+    encrypt = ["ansible-vault", "encrypt", "host_vars/web-2.yml"]
+    subprocess.run(encrypt, cwd=root, input="", capture_output=True, text=True, check=True)
+    desk.write(
+        "work",
+        'inventory "../inventory" hosts free where hands_off != "always" '
+        "step s on free { check `true` }",
+    )
+    return root
+
+
+@pytest.mark.parametrize("start", [".", "runbooks", "inventory", "/"])
+def test_its_variables_and_its_vault_are_found(desk, project, start):
+    desk.directory = project / start
+    listed = desk.reprise("hosts", str(project / "runbooks/work.runbook"))
+    desk.directory = project
+    assert "web-1" in listed and "web-2" not in listed
+
+
+@pytest.mark.parametrize(("file", "cause"), [("ansible.cfg", "missing"), ("password", "wrong")])
+def test_a_closed_vault_is_named(desk, project, file, cause):
+    (project / file).write_text("[defaults]\n")
+    assert f"password of its vault is {cause}" in desk.reprise("hosts", "work", status=65)
