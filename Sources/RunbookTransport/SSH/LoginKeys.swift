@@ -61,12 +61,14 @@ struct LoginKeys {
     }
   }
 
-  /// Asks the agent now, and offers its keys before the files that it does not hold, as `ssh` does.
+  /// Asks the agent now, and offers its keys before the files that it does not hold, as `ssh` does. Keys
+  /// that the operator has named come first all the same: a full agent would use up the server's attempts.
   mutating func orderLikeOpenSSH() {
     hasAskedAgent = true
     let held = addAgentKeys().map(\.publicKey)
     let named = Set(files.compactMap(\.publicKey))
-    let first = (held.filter(named.contains) + held.filter { !named.contains($0) })
+    let chosen = target.options.identities.isEmpty ? [] : files.compactMap(\.publicKey)
+    let first = held.filter(named.contains) + chosen + held.filter { !named.contains($0) }
     candidates.sort { one, other in
       let ranks = [one, other].map { $0.publicKey.flatMap(first.firstIndex) ?? first.count }
       return ranks[0] < ranks[1]
