@@ -96,7 +96,7 @@ struct MarkdownPage {
         let info: String = Self.string(cmark_node_get_fence_info(node))
         // Tabs and admonitions indent whole passages, fences included.
         if info.isEmpty, depth < 2, Self.isIndented(node), code.has("```") {
-          read(code, depth: depth + 1)
+          read(indented: code, depth: depth + 1)
         } else {
           if isStruck { blocks.append(.prose(Prose("~~…~~"))) }
           blocks.append(.code(info: info, text: code))
@@ -110,6 +110,20 @@ struct MarkdownPage {
         }
       default: break
       }
+    }
+  }
+
+  /// The tabs of MkDocs are alternatives, so the title of a tab becomes the condition of each code block in it.
+  private mutating func read(indented text: String, depth: Int) {
+    guard case .prose(let mark)? = blocks.last,
+      let title = mark.text.wholeMatch(of: /===[!+]? +"(.+)"/)?.1
+    else { return read(text, depth: depth) }
+    blocks.removeLast()
+    let start: Int = blocks.count
+    read(text, depth: depth)
+    for index in blocks.indices[start...].reversed() {
+      guard case .code = blocks[index] else { continue }
+      blocks.insert(.prose(Prose("If \"\(title)\" applies:")), at: index)
     }
   }
 
