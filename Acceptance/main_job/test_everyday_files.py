@@ -58,10 +58,10 @@ def test_what_stash_still_refuses(desk, pattern, status):
     assert (desk.directory / "precious").exists()
 
 
-def test_a_local_path_gets_a_warning(desk):
+def test_a_local_path_is_refused(desk):
     desk.add_hosts("db-1")
     desk.write_steps('step s on db { download "~/log" to "~/logs/$host/" }')
-    assert "warning[R312]" in desk.reprise("check", "runbooks/work.runbook", warnings=True)
+    assert "error[R312]" in desk.reprise("check", "runbooks/work.runbook", status=65)
 
 
 @pytest.mark.skipif(not HAS_NAMESPACES, reason="needs a mount namespace")

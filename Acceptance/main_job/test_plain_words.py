@@ -50,7 +50,10 @@ def test_a_file_that_an_earlier_attempt_wrote_is_still_called_changed(desk):
     [
         (f"step s {{ {REFUSED} apply `true` }}", False),
         (f"phase p {{ step s {{ {REFUSED} }} apply `true` }}", False),
-        ('step s { write "~/a/b" { content "a" parents validate `false` } apply `true` }', False),
+        (
+            'step s { write "~/a/b" { content "a" parents validate `false "$1"` } apply `true` }',
+            False,
+        ),
         (
             f'phase p {{ step r {{ write "~/r" {{ content "a" }} }} step s {{ {REFUSED} }} '
             "apply `true` }",

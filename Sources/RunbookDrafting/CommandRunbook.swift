@@ -43,7 +43,7 @@ package struct CommandRunbook {
     let shared = environment?.inputs(of: loaded.plan) ?? [:]
     let (bound, found) = Binder.bind(
       loaded.plan, inventory: inventory,
-      inputs: shared.merging(["exec_command": command.code]) { $1 }, sources: loaded.sources)
+      inputs: shared.merging([AdHocCommand.variable: command.code]) { $1 }, sources: loaded.sources)
     guard var bound else { throw .mistakes(found) }
     bound.groups[Self.group] = hosts
     bound.command = command
@@ -59,7 +59,7 @@ package struct CommandRunbook {
     loaded = try RunbookDirectory.load(
       alone: Self.text(command, hosts: names, title: title), as: "exec")
     var bound = Binding(
-      hosts: hosts, groups: [Self.group: names], inputs: ["exec_command": .string(code)])
+      hosts: hosts, groups: [Self.group: names], inputs: [AdHocCommand.variable: .string(code)])
     bound.command = command
     (binding, warnings) = (bound, [])
   }
@@ -107,7 +107,7 @@ package struct CommandRunbook {
 
   /// Tries `base64` first: without it, the command would run on an empty input.
   private static let piping: String = [
-    #": "$\#(AdHocCommand.inputSeal)""#, "base64 -d < /dev/null || exit",
+    "set +e", #": "$\#(AdHocCommand.inputSeal)""#, "base64 -d < /dev/null || exit",
     #"set -- "${exec_input#\#(PipedInput.prefix)}""#, "unset exec_input",
     #"printf %s "$1" | base64 -d 2> /dev/null | \#(shell)"#,
   ].joined(separator: "; ")

@@ -142,10 +142,6 @@ extension DraftedRunbook {
       lines.append("# shellcheck disable=" + codes.sorted().joined(separator: ","))
     }
     if step.needsBash { lines.append("set -euo pipefail") }
-    // `yes` ends by SIGPIPE, and so does the writer to a reader that exits early.
-    let whole: String = (step.before + [command]).joined(separator: "\n")
-    let breaksPipe: Bool = !Pipefail.suits(whole) || whole.contains(/(?:^|[\s(])yes\b[^|\n]*\|[^|]/)
-    if breaksPipe, ending != " || true" || command.has("\n") { lines.append("set +o pipefail") }
     lines += step.before
     lines.append(command + (command.has("\n") ? "" : ending))
     let isShort = lines.count == 1 && !lines[0].has(anyOf: "`\n")

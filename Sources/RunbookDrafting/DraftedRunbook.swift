@@ -239,7 +239,7 @@ struct DraftedRunbook {
       guard let name = words.first(where: { $0.hasPrefix("SC") }) else { return false }
       return steps[index].silenced[place ?? step.command, default: []].insert(String(name)).inserted
     }
-    let isOfShell: Bool = [.shellSyntax, .bashSyntax, .actionPipeline].contains(diagnostic.code)
+    let isOfShell: Bool = [.shellSyntax, .bashSyntax].contains(diagnostic.code)
     if isOfShell, known.siteSelectsShell || command != nil, !step.needsBash {
       steps[index].needsBash = true
     } else {

@@ -12,7 +12,8 @@ package enum InputReaders {
 
   /// Whether the script sends output to a file that it empties first. Any program may compute that output from its input.
   package static func mayEmptyFile(_ script: String) -> Bool {
-    script.contains(/(?:^|[^2>])>\|?\s*+(?!\/dev\/)[^&>(]|\bsponge\s|\bsort\b[^;&|]*\s(?:-\w*o|--output)/)
+    script.contains(
+      /(?:^|[^2>])>\|?\s*+(?!\/dev\/)[^&>(]|\bsponge\s|\bsort\b[^;&|]*\s(?:-\w*o|--output)/)
   }
 
   /// - Parameter isKept: the script's output goes to a file or a pipe.

@@ -26,8 +26,7 @@ extension ExchangeBuilder {
       switch content {
       case .code(let code)?:
         let body = script(code, id, step)
-        let pipefail = code.isShell && code.interpreter?.hasSuffix("pipefail") != true && Pipefail.suits(body.text)
-        own.text += ActionScript.function("content", body, pipefail: pipefail)
+        own.text += ActionScript.function("content", body)
         own.provide(for: body)
       case .text?: own.text += #"content() { printf '%s' "$reprise_content"; }"#
       case nil: break
@@ -84,16 +83,8 @@ extension ExchangeBuilder {
 /// hosts run.
 enum ActionScript {
   /// Wraps runbook code in a shell function.
-  ///
-  /// - Parameter pipefail: sets that option if the host's shell has it.
-  fileprivate static func function(
-    _ name: String, _ script: Exchange.Script, pipefail: Bool = false
-  ) -> String {
-    guard let interpreter = script.interpreter else {
-      let option = pipefail ? " if (set -o pipefail) 2> /dev/null; then set -o pipefail; fi" : ""
-      return "\(name)() (\(option)\n\(script.text)\n)"
-    }
-    let option = pipefail ? "$(\(interpreter) -o pipefail -c 'echo -o pipefail' 2> /dev/null) " : ""
+  fileprivate static func function(_ name: String, _ script: Exchange.Script) -> String {
+    guard let interpreter = script.interpreter else { return "\(name)() (\n\(script.text)\n)" }
     let quoted = script.text.unicodeScalars.map { $0 == "'" ? #"'\''"# : String($0) }.joined()
     return """
       \(name)() (
@@ -101,7 +92,7 @@ enum ActionScript {
         trap 'rm -f -- "$_code"' EXIT
         trap 'exit 143' HUP TERM
         printf '%s\\n' '\(quoted)' > "$_code"
-        \(interpreter) \(option)"$_code" "$@"
+        \(interpreter) "$_code" "$@"
       )
       """
   }

@@ -38,7 +38,8 @@ struct DiffPrivacy {
   func hiding(in lines: [String], oldMode: String, newMode: String) -> [String] {
     func isPrivate(_ mode: String) -> Bool { Int(mode, radix: 8).map(Self.isPrivate) ?? false }
     let hidesOld: Bool = isPrivate(oldMode)
-    let hidesNew: Bool = source == .few || source == .likeTheFile && (hidesOld || isPrivate(newMode))
+    let hidesNew: Bool =
+      source == .few || source == .likeTheFile && (hidesOld || isPrivate(newMode))
     let shown: [String] = lines.map { line in
       guard let sign = line.unicodeScalars.first, sign != "@", sign != "\\",
         sign == "+" ? hidesNew : hidesOld

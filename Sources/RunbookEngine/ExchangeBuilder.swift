@@ -180,6 +180,9 @@ package struct ExchangeBuilder {
     for (name, value) in targets(id, step, isUndoing: isUndoing) { environment[name] = value }
     environment.merge(actionValues(id, step)) { $1 }
     environment.merge(applyValues(id, step)) { $1 }
+    if state.binding.command != nil, let command = environment[AdHocCommand.variable] {
+      environment[AdHocCommand.variable] = PipelineCache.strict(command, nil)
+    }
     environment["reprise_sums"] = NoteNames.table(for: environment)
     let table = state.plan.environments[step.environment]
     if table.shellCallers?[GiveUp.variable] != nil
@@ -220,7 +223,8 @@ package struct ExchangeBuilder {
 
   func text(of code: Code, _ step: Step) -> String {
     let shell = state.plan.environments[step.environment].shell
-    return code.isShell && !shell.isEmpty ? shell + "\n" + code.text : code.text
+    guard code.isShell else { return code.text }
+    return PipelineCache.strict(shell.isEmpty ? code.text : shell + "\n" + code.text, code.interpreter)
   }
 
   /// Without the checks that read the outputs: those follow in a poll.

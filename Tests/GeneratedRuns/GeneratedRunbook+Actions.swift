@@ -9,7 +9,7 @@ extension GeneratedRunbook.Step {
   func variant(_ order: String) -> String {
     let form =
       action == .write
-      ? "write \"\(path)\" { line \"\(order)\" validate `true` }"
+      ? "write \"\(path)\" { line \"\(order)\" validate `test -e \"$1\"` }"
       : "upload \"\(order)/\" to \"\(path)/\""
     return form + " rollback { check `true` }"
   }

@@ -27,7 +27,7 @@ import Testing
       try compiled.diagnostics + ShellReview.localDiagnostics(of: [source])
       + RunbookDirectory.examine(compiled, inventory: nil)
     #expect(found.filter(\.isError).map(\.summary) == [])
-    let ofShell: [DiagnosticCode] = [.bashSyntax, .lostErrexit, .actionPipeline]
+    let ofShell: [DiagnosticCode] = [.bashSyntax, .lostErrexit, .uncheckedPipeline]
     #expect(found.filter { ofShell.contains($0.code) }.map(\.summary) == [])
     #expect(RunbookLanguage.Formatter.format(source).text?.utf8.elementsEqual(source.bytes) == true)
   }

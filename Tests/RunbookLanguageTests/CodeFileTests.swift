@@ -76,11 +76,11 @@ import Testing
   }
 
   @Test(arguments: [("bash", "sh", 1), ("bash", "bash", 0), ("sh", "bash", 0), ("bash", "awk", 0)])
-  func aLibraryForAnotherShellIsOneWarning(_ library: String, _ caller: String, _ count: Int) {
+  func aLibraryForAnotherShellIsOneError(_ library: String, _ caller: String, _ count: Int) {
     let result = compile(
       #"shell from file "lib.sh" step s { require file "a" check file "a" }"#,
       ["lib.sh": "#!/bin/\(library)\nup() { true; }", "a": "#!/bin/\(caller) -e\nup"])
-    #expect(result.plan != nil && result.diagnostics.count == count)
+    #expect((result.plan != nil) == (count == 0) && result.diagnostics.count == count)
   }
 
   @Test func aTextVariableCannotHideAnInput() {

@@ -46,7 +46,8 @@ import Testing
   @Test(arguments: ["Password", "Password (root)", "db_pass", "Mot de passe", "API token"])
   func aPasswordColumnIsNeitherStoredNorQuoted(_ heading: String) throws {
     let table = "name,port,\(heading)\ndb,22,made-up\nb,x,made-up\nc,22,made-up,x\nd,2,\"made-up\"x"
-    let selection = try HostSelection(table.utf8, where: #"name == "db""#)
+    let sound = table.split(separator: "\n").prefix(3).joined(separator: "\n")
+    let selection = try HostSelection(sound.utf8, where: #"name == "db""#)
     #expect(selection.binding?.hosts.map(\.columns) == [["name": "db", "port": "22"]])
     let all = try HostSelection(table.utf8)
     #expect(all.codes.count == 3)

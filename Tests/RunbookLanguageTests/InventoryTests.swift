@@ -160,11 +160,18 @@ import Testing
 
   @Test func rowsThatNobodySelectsAreOneWarning() throws {
     let text = "hosts some where role == \"db\"\nstep a on some { check `true` }"
-    let table = "name\taddress\trole\ndb1\t10.0.0.1\tdb\nweb1\t\tweb\nweb2\n"
+    let table = "name\taddress\trole\ndb1\t10.0.0.1\tdb\nweb1\t\tweb\nweb2\t\tweb\n"
     let (binding, diagnostics) = try bind(text, table: table)
     #expect(binding?.groups == ["some": ["db1"]])
     #expect(diagnostics.map(\.code) == [.skippedRows])
     #expect(diagnostics.allSatisfy { !$0.isError })
+  }
+
+  @Test(arguments: ["db2\t10.0.0.2\t\tdb", "db2\tdb"])
+  func aRowWhoseCellsHaveShiftedStopsTheRun(_ row: String) throws {
+    let text = "hosts some where role == \"db\"\nstep a on some { check `true` }"
+    let (binding, diagnostics) = try bind(text, table: "name\taddress\trole\ndb1\t10.0.0.1\tdb\n\(row)\n")
+    #expect(binding == nil && diagnostics.map(\.code) == [.skippedRows])
   }
 
   @Test func aSelectedRowInErrorStopsTheRun() throws {

@@ -4,13 +4,13 @@ import Testing
 @testable import RunbookLanguage
 
 @Suite struct PatternFlawTests {
-  /// `check` must not reject a pattern that works on hosts.
-  @Test func onlyWhatGrepRejectsIsFatal() async throws {
+  /// `check` must not reject a pattern that works on hosts. grep takes an unknown escape for its letter, so those are left out.
+  @Test func onlyWhatGrepRejectsOrMisreadsIsAFlaw() async throws {
     let parts = ["a", "(", ")", "[", "]", "^", "-", "\\", "1", "{2,1}", "[:alpha:]", "z"]
     let patterns = parts.flatMap { first in
       parts.flatMap { second in parts.map { first + second + $0 } }
     }
-    .filter { PatternFlaw(in: $0)?.isFatal == true }
+    .filter { PatternFlaw(in: $0) != nil && !$0.contains(/\\[az]|\{2,1\}/) }
     try #require(patterns.count > 100)
     let words = patterns.map { "'\($0)'" }.joined(separator: " ")
     let accepted = try await SpawnedProcess.shell(

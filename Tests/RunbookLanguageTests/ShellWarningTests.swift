@@ -3,7 +3,7 @@ import Testing
 @testable import RunbookCore
 @testable import RunbookLanguage
 
-/// Code that can fail unnoticed gets a warning, and `shell is` removes its cause.
+/// Code that can fail unnoticed is refused, and `shell is` removes its cause.
 @Suite struct ShellWarningTests {
   private func codes(_ body: String, site: String = "", part: String = "") -> [DiagnosticCode] {
     Compiler.compile(
@@ -20,30 +20,15 @@ import Testing
 
   private let bash: String = #"shell is "bash""#
 
-  @Test(arguments: [
-    "step s { run `dump | gzip` rollback `true` }",
-    "step s { run `true` rollback `zcat old | load` }",
-    #"step s { run file "dump.sh" rollback `true` }"#,
-    #"step s { write "/a" { content "" } apply `render | load` }"#,
-    #"phase p { step s { write "/a" { content "" } } apply `render | load` }"#,
-    #"step s { write "/a" { content "" validate `lint "$1" | tee log` } }"#,
-    #"hosts h is "h" step s on h { reboot `kexec | logger` }"#,
-    "shell `inner() { dump | gzip; }; outer() { inner; }` step s { run `outer` rollback `true` }",
-    "step s { run `size=$(dump | wc -c)` rollback `true` }",
-    "step s { run `echo sql | psql | tail` rollback `true` }",
-    "step s { run `{ echo; dump; } | gzip || exit 3` rollback `true` }",
-    "step s { run `dump | gzip; ls | wc || true` rollback `true` }",
-  ])
-  func aPipelineCanHideAFailure(_ body: String) {
-    #expect(codes(body) == [.actionPipeline])
-    #expect(codes(bash + body) == [])
-    #expect(codes(body, site: bash + " login") == [])
-    #expect(codes(#"shell is "sh" "# + body, site: bash) == [.actionPipeline])
+  @Test(arguments: [#"x=`a \`b | c\` d`"#, "#!/bin/zsh -e\ndump | gzip"])
+  func aPipelineThatCannotBeCheckedIsRefused(_ code: String) {
+    #expect(codes(running(code)) == [.uncheckedPipeline])
   }
 
   @Test(arguments: [
     "echo a | load", "printf a |\n  sed s/a/b/ |\n  load", "dump | gzip || true",
-    "{ dump || true; } | gzip",
+    "{ dump || true; } | gzip", "dump | gzip", #"x=`a | sed 's/\\/-/'`"#,
+    "#!/bin/zsh\nset -eo pipefail\na | b",
     "if dump | grep -q a; then stop; fi", #"echo "$(dump | wc -c)""#, "a || b", "echo 'a | b'",
     "case a in a|b) stop ;; esac", "#!/bin/bash\nset -eo pipefail\ndump | gzip",
     "if (set -o pipefail) 2>/dev/null; then set -o pipefail; fi\ndump | gzip",
@@ -67,16 +52,10 @@ import Testing
   }
 
   @Test func onlyASettingThatRunsCounts() {
-    #expect(codes(running("# dash has no pipefail\ndump | gzip")) == [.actionPipeline])
     let library: String = "shell `strict() { set -o pipefail; set -e; }; setup() { strict; }`\n"
     let code: String = "a\ndump | gzip"
-    #expect(
-      Set(codes(running("#!/bin/bash\n" + code), site: library)) == [.lostErrexit, .actionPipeline])
+    #expect(codes(running("#!/bin/bash\n" + code), site: library) == [.lostErrexit])
     #expect(codes(running("#!/bin/bash\nsetup\n" + code), site: library) == [])
-  }
-
-  @Test func anInterpreterLineLosesPipefail() {
-    #expect(codes(running("#!/bin/bash -e\ndump | gzip"), site: bash) == [.actionPipeline])
   }
 
   @Test(arguments: [
@@ -99,8 +78,8 @@ import Testing
   }
 
   @Test func aPartHasTheShellOfItsRunbook() {
-    #expect(codes("use p", part: running("dump | gzip")) == [.actionPipeline])
-    #expect(codes(bash + " use p", part: running("dump | gzip")) == [])
+    #expect(codes("use p", part: running("a &> log")) == [.bashSyntax])
+    #expect(codes(bash + " use p", part: running("a &> log")) == [])
     #expect(codes("use p", part: bash + running("true")) == [.misplacedForm])
   }
 

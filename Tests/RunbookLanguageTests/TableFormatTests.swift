@@ -89,8 +89,9 @@ import Testing
   ])
   func warnsOfAnUnusedAddress(_ table: String, _ warns: Bool) throws {
     let found = try HostSelection(table.utf8)
-    #expect(
-      found.binding != nil && found.codes == (warns ? [.unusedAddress] : []), "\(found.messages)")
+    #expect(found.codes == (warns ? [.unusedAddress] : []), "\(found.messages)")
+    // Only a guess from the values lets the run start.
+    #expect((found.binding == nil) == (warns && !table.contains("wg")))
   }
 
   @Test(arguments: [("host_type", "t3.micro", "m5.large"), ("kernel", "5.15.0.91", "5.15.0.92")])
@@ -145,6 +146,13 @@ import Testing
     let inStep = try HostSelection(table, body: "step s on g where \(filter) { check `true` }")
     for found in [inGroup, inStep] {
       #expect(found.codes == [.nearMiss] && found.messages.contains(cause), "\(found.messages)")
+      #expect((found.binding != nil) == (cause == "you mean"))
     }
+  }
+
+  @Test func aFilterMayNameBothSpellings() throws {
+    let table = "name,role\na,Primary\nb,primary\nc,replica".utf8
+    let found = try HostSelection(table, where: #"not role in ["primary", "Primary"]"#)
+    #expect(found.names == ["c"] && found.codes == [])
   }
 }

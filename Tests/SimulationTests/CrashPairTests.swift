@@ -118,7 +118,7 @@ struct CrashPairTests {
       .rolledBack,
       """
       on failure rollback
-      step conf on db { write "/srv/conf" { line "a=1" validate `valid` } rollback { check `up` } }
+      step conf on db { write "/srv/conf" { line "a=1" validate `valid "$1"` } rollback { check `up` } }
       step site on db { upload "site/" to "/srv/site/" check `bad` }
       """
     ),

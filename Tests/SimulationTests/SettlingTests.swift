@@ -18,7 +18,7 @@ struct SettlingTests {
     let fleet = SimulatedFleet { _, script, before in
       switch script {
       case "long": SimulatedFleet.Result(output: "redred", looks: before == 0 ? 100 : 0)
-      case "source": SimulatedFleet.Result(output: "red\n")
+      case "origin": SimulatedFleet.Result(output: "red\n")
       default: SimulatedFleet.Result()
       }
     }
@@ -41,7 +41,7 @@ struct SettlingTests {
 
   @Test func aCheckSettlesNoDoubtEvenIfTheOutputHasItsOwnCode() async throws {
     let (simulation, fleet) = try await interrupted(
-      with: "check `look` output colour from `source`")
+      with: "check `look` output colour from `origin`")
     #expect(try await simulation.drive() == .stopped(.inDoubt))
     #expect(fleet.started == ["long@local": 1])
   }
@@ -66,7 +66,7 @@ struct SettlingTests {
 
   @Test func theOutputCodeOfAnAcceptedTaskRunsEvenAfterAKill() async throws {
     for crash in 0..<6 {
-      let (simulation, fleet) = try await interrupted(with: "output colour from `source`")
+      let (simulation, fleet) = try await interrupted(with: "output colour from `origin`")
       #expect(try await simulation.drive() == .stopped(.inDoubt))
       var resumeOptions = ResumeOptions()
       resumeOptions.accepted = [TaskName("long")]

@@ -26,12 +26,12 @@ struct ValueTests {
     let runbook = """
       secret token from env "TOKEN"
       step login { run `login $token` no rollback "a test" }
-      step find { run `find` output unit \(isPrinted ? "" : "from `source`") no rollback "a test" }
+      step find { run `find` output unit \(isPrinted ? "" : "from `origin`") no rollback "a test" }
       step restart { run `restart $unit` no rollback "a test" }
       """
     let fleet = SimulatedFleet { _, script, _ in
       SimulatedFleet.Result(
-        output: script == (isPrinted ? "find" : "source") ? "postgres.service" : "")
+        output: script == (isPrinted ? "find" : "origin") ? "postgres.service" : "")
     }
     var simulation = try Simulation(runbook, fleet: fleet)
     simulation.secrets = OneSecret(value: "postgres")
@@ -80,7 +80,7 @@ struct ValueTests {
   /// A process takes at most 128 KiB for one variable: if all steps got it, none would start.
   @Test func aVeryLongValueReachesOnlyTheCodeThatReadsIt() async throws {
     let runbook = """
-      step list on db { run `list` output files from `source` no rollback "a test" }
+      step list on db { run `list` output files from `origin` no rollback "a test" }
       step other on db { run `other` no rollback "a test" }
       step read on db { run `read $files_by_host` no rollback "a test" }
       """
@@ -88,7 +88,7 @@ struct ValueTests {
     let fleet = SimulatedFleet(answer: { call, _ in
       lengths.withLock { $0[call.script] = call.values["files_by_host"]?.utf8.count }
       return SimulatedFleet.Result(
-        output: call.script == "source" ? String(repeating: "x", count: 50_000) : "")
+        output: call.script == "origin" ? String(repeating: "x", count: 50_000) : "")
     })
     #expect(try await Simulation(runbook, fleet: fleet).drive() == .ended(.succeeded))
     #expect(lengths.withLock { $0["other"] } == nil)

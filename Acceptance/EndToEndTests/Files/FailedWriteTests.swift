@@ -12,23 +12,19 @@ struct FailedWriteTests {
       "work", "step put { write \"\(place.directory)/file\" { content ```\n\(code)\n```\n} }")
   }
 
-  @Test(
-    .enabled(if: system("unshare --mount true 2>/dev/null") == 0, "needs a mount namespace"),
-    arguments: ["#!/bin/bash\n", ""])
+  @Test(arguments: ["#!/bin/bash -e\n", ""])
   func aFailingPipelineFailsTheStep(_ shebang: String) async throws {
     let place = try Workplace()
     try write(shebang + "grep x /missing | sed s/x/y/", in: place)
-    // A host whose `sh` has pipefail.
-    let run = try await place.shell(
-      #"unshare --mount sh -c 'mount --bind /bin/bash /bin/sh && "$reprise" run work' 2>&1"#)
-    #expect(run.status == 1 && run.text.contains("warning[R325]"), "\(run.text)")
+    let run = try await place.reprise("run", "work")
+    #expect(run.status == 1, "\(run.text)")
     #expect(try await place.shell("cat file").text == "old\n")
   }
 
   @Test(arguments: ["yes new | head -n 1", "if yes | grep -q y; then echo new; fi"])
   func aReaderMayExitEarly(_ code: String) async throws {
     let place = try Workplace()
-    try write("#!/bin/bash\n" + code, in: place)
+    try write("#!/bin/bash -e\n" + code, in: place)
     let run = try await place.reprise("run", "work")
     #expect(run.status == 0, "\(run.text) \(run.errorText)")
     #expect(try await place.shell("cat file").text == "new\n")

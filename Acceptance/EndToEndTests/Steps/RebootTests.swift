@@ -49,7 +49,7 @@ struct RebootTests {
   }
 
   @Test(arguments: [
-    "`cd \"$marks/../host\"; @`", "```\n#!/bin/bash\ncd \"$marks/../host\"; @\n```",
+    "`cd \"$marks/../host\"; @`", "```\n#!/bin/bash -e\ncd \"$marks/../host\"; @\n```",
   ])
   func aCommandOfTheRunbookReplacesReboot(_ code: String) async throws {
     try await withHost(":", step: "reboot " + code.replacing("@", with: Self.newBoot)) { site in

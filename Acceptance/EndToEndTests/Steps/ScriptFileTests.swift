@@ -49,7 +49,7 @@ struct ScriptFileTests {
       shell lib from directory "lib"
       shell `say() { python3 "$lib"; }`
       step find { run `printf %s "$lib" >copy` rollback `rm copy` }
-      step file { write "\#(place.directory)/made" { content `say` validate `say >/dev/null` } }
+      step file { write "\#(place.directory)/made" { content `say` validate `say "$1" >/dev/null` } }
       step other { as "nobody" check `echo "$(id -un) $(say)"` says "nobody second" }
       """#)
     #expect(try await place.reprise("allow", "work").status == 0)

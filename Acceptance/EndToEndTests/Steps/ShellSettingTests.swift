@@ -42,15 +42,6 @@ struct ShellSettingTests {
     #expect(read("data", place) == "rows\n")
   }
 
-  @Test func withoutTheSettingTheCodeKeepsItsMeaningAndGetsAWarning() async throws {
-    let place: Workplace = try workplace(
-      site: "", "step backup { run `false | gzip > backup` rollback `true` }" + drop)
-    #expect(try await place.reprise("check").text.contains("warning[R340]"))
-    let result = try await run(place)
-    #expect(result.status == 0 && result.text.contains("warning[R340]"), "\(result.text)")
-    #expect(read("data", place) == nil)
-  }
-
   @Test func aProfileGivesItsSettingsAndDisturbsNothing() async throws {
     let place: Workplace = try workplace(
       site: #"shell is "bash" login"#,
@@ -110,13 +101,13 @@ struct ShellSettingTests {
     try place.writeRunbook("plain", #"shell is "sh" use arrays"#)
     let result = try await place.reprise("check")
     #expect(result.text.contains("work.runbook: no errors"), "\(result.text)")
-    #expect(result.text.contains("warning[R342]"), "\(result.text)")
+    #expect(result.text.contains("error[R342]"), "\(result.text)")
   }
 
   @Test func aStoppedRunKeepsItsShellUntilAnotherIsAdopted() async throws {
     let place: Workplace = try workplace(
       site: #"shell is "bash""#,
-      "step backup { run `false | cat` no rollback \"a test\" }" + drop)
+      "step backup { run `test -z \"${BASH-}\"` no rollback \"a test\" }" + drop)
     #expect(try await place.reprise("run", "work").status == 1)
     try place.write("runbooks/site.runbook", "")
     #expect(try await place.reprise("resume", "work", "--original").status == 1)

@@ -16,7 +16,7 @@ struct WholeOutputTests {
           hosts first is "h1"
           step install on all {
             run ```
-              #!/bin/bash
+              #!/bin/bash -e
               exec > >(sleep 0.2; tee -a "$marks/log.$host") 2>&1
               echo "installed on $host" >&2
             ```

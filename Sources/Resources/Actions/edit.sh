@@ -1,7 +1,8 @@
 # Sets and removes lines of a text file. Needs files.sh before it.
 #
 # In:  reprise_edits   four lines for each edit: `set` or `remove`, `[` and an INI section, an extended regular expression,
-#                      and the line. Any but the first may be empty
+#                      and the line. Any but the first may be empty. After `set`, a blank and another expression name the line
+#                      above which it must stand
 #
 # Every edit sees the file as it was, and none touches a line that another one sets. So a second pass changes nothing.
 #
@@ -32,24 +33,32 @@ reprise_edit() {
     7) echo "the name of a section for $_path is empty" ;;
     8) echo "$_path has the key in another spelling, which may be the same key: use that spelling, or \`matching\`" ;;
     9) echo "the key in $_path is indented below an empty value, and may be part of that: use \`matching\`" ;;
+    10) echo "no line of $_path matches the pattern of \`before\`" ;;
     *) echo "$_path can't be read, or a pattern for it is invalid" ;;
   esac >&2
   exit 65
 }
 
-# For each edit with a pattern, prints `eNUMBER` and the matching lines as `grep -n` does. Prints `!` on an error.
+# For each pattern of an edit, prints `eNUMBER` and the matching lines as `grep -n` does. The number is negative for the
+# pattern of `before`. Prints `!` on an error.
 reprise_find_matches() {
   _edits=$reprise_edits$_newline _count=0
   while [ -n "$_edits" ]; do
     _count=$((_count + 1))
-    _edits=${_edits#*"$_newline"*"$_newline"}
     _pattern=${_edits%%"$_newline"*}
+    case $_pattern in 'set '*) reprise_match "-$_count" "${_pattern#set }" "$1" ;; esac
     _edits=${_edits#*"$_newline"*"$_newline"}
-    if [ -z "$_pattern" ]; then continue; fi
-    echo "e$_count"
-    LC_ALL=C awk 'NR == 1 && substr($0, 1, 3) == "\357\273\277" { $0 = substr($0, 4) } { sub(/\r$/, ""); print }' < "$1" |
-      LC_ALL=C grep -anE -e "$_pattern" || [ $? -eq 1 ] || echo '!'
+    reprise_match "$_count" "${_edits%%"$_newline"*}" "$1"
+    _edits=${_edits#*"$_newline"*"$_newline"}
   done
+}
+
+# reprise_match NUMBER PATTERN FILE
+reprise_match() {
+  [ -n "$2" ] || return 0
+  echo "e$1"
+  LC_ALL=C awk 'NR == 1 && substr($0, 1, 3) == "\357\273\277" { $0 = substr($0, 4) } { sub(/\r$/, ""); print }' < "$3" |
+    LC_ALL=C grep -anE -e "$2" || [ $? -eq 1 ] || echo '!'
 }
 
 # In the awk program:
@@ -58,6 +67,7 @@ reprise_find_matches() {
 #   escaped[n]    the line before n ends with a backslash. In a file that may not be INI, nothing else continues a line
 #   nested[n]     the line n is indented below a key without a value
 #   added[n]      the new lines after the line n. They begin with an empty one if n ends with a backslash
+#   placeBefore   like placeGlobal: the line to replace, or -1 once it has added the line and removed it from further down
 #   mayBeKey      whether a line that is indented below the line `first` could also be a key or a flag of its own
 #   isOpenValue   whether the value that starts in the line `first` lacks a closing bracket or quote before the line n
 #   dropRest      removes the lines that continue the line n, but for those that an edit sets
@@ -125,6 +135,15 @@ reprise_apply_edits() {
       if (n && !isBare(n)) gone[n] = e
       n = first ? first - 1 : lastGlobal
       if (!(("", line[e]) in done)) added[n] = added[n] line[e] eol
+      return -1
+    }
+    function placeBefore(e, anchor, n) {
+      for (anchor = 1; anchor <= count && !((-e, anchor) in matches && covers(e, anchor) && !fits(e, anchor) && !(anchor in wanted)); anchor++) continue
+      for (n = anchor - 1; n > 0 && !fits(e, n); n--) continue
+      if (n) return n
+      if (anchor > count) exit 10
+      for (n = anchor + 1; n <= count; n++) if (fits(e, n) && !isBare(n)) gone[n] = e
+      if (!((section[e], line[e]) in done)) added[anchor - 1] = added[anchor - 1] line[e] eol
       return -1
     }
     function isByKey(e) {
@@ -215,7 +234,8 @@ reprise_apply_edits() {
     }
     function set(e, n, new) {
       for (n = count; n > 0 && !fits(e, n); n--) continue
-      if (e in global && (n = placeGlobal(e, n)) < 0) return
+      if (e in anchored) { if ((n = placeBefore(e)) < 0) return }
+      else if (e in global && (n = placeGlobal(e, n)) < 0) return
       if (n > 0) {
         requireOwnKey(e, n)
         taken[n] = e; setAt[e] = n
@@ -250,6 +270,7 @@ reprise_apply_edits() {
       for (e = 1; e <= edits; e++) {
         verb[e] = part[4 * e - 3]; section[e] = substr(part[4 * e - 2], 2) ""; pattern[e] = part[4 * e - 1] ""; line[e] = part[4 * e] ""
         if (part[4 * e - 2] == "[") exit 7
+        if (verb[e] ~ /^set /) { verb[e] = "set"; anchored[e] = 1 }
         if (verb[e] == "set" && (section[e] line[e]) ~ "[\200-\377]") isWide = 1
       }
       load()

@@ -77,6 +77,10 @@ package struct InputFile {
       guard let (name, syntax, start) = assignment(in: line.text) else {
         throw problem("line \(line.number) " + Self.flaw(of: line.text))
       }
+      // YAML would read this line as the rest of the value before it.
+      if let outer = indentations.first, line.indentation > outer {
+        throw problem("line \(line.number) is nested")
+      }
       if syntax == .yaml { indentations.insert(line.indentation) }
       if indentations.count > 1 { throw problem("line \(line.number) is nested") }
       guard syntax == .yaml, start.isEmpty, let next = rest.first else {

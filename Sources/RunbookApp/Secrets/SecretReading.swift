@@ -103,7 +103,7 @@ package struct SecretReading: SecretReader {
     let ended = await blocking {
       Result { () throws(Program.Failure) in
         try Program.run(
-          "/usr/bin/env", variables + ["/bin/sh", "-euc", code.text], seconds: seconds)
+          "/usr/bin/env", variables + ["/bin/sh", "-euc", StrictPipelines.rewriting(code.text)], seconds: seconds)
       }
     }
     switch ended {

@@ -373,7 +373,7 @@ extension RunState {
       })
   }
 
-  /// The `when` and `where` of a step or phase, and the values of the inputs that they read.
+  /// The `when` and `where` of a step or phase, and the inputs and the defaults of outputs that they read.
   func conditions(of name: String) -> [Expression?]? {
     guard let node = index.node(named: name) else { return nil }
     switch index[node].kind {
@@ -394,8 +394,9 @@ extension RunState {
   private func withInputs(_ all: [Expression?], _ environment: Int?) -> [Expression?] {
     let meanings = environment.map { plan.environments[$0].meanings } ?? [:]
     return all
-      + all.flatMap { $0?.names ?? [] }.map {
-        meanings[$0]?.value(given: binding.inputs).map(Expression.literal)
+      + all.flatMap { $0?.names ?? [] }.map { name in
+        let fallback = environment.flatMap { outputReference(name, environment: $0)?.defaultValue }
+        return (meanings[name]?.value(given: binding.inputs) ?? fallback).map(Expression.literal)
       }
   }
 }

@@ -169,7 +169,19 @@ extension CorrectionLedger {
     let all = ledger.outdatedDecisions.union(ledger.outdatedTasks.map(\.instance))
     if all.isEmpty { return [] }
     let barrier = state.barrier()
-    return all.filter { index.node(named: $0.path) != nil && state.isBeyond(barrier, $0) }
+    return all.union(ledger.outdatedDecisions.flatMap { reads(against: $0, in: state) })
+      .filter { index.node(named: $0.path) != nil && state.isBeyond(barrier, $0) }
+  }
+
+  /// The reads that have turned a phase's `when` against it. They may have seen the phase's own changes, so a rewind
+  /// that undoes those must read again.
+  private static func reads(against phase: Instance, in state: RunState) -> [Instance] {
+    guard state.steps[phase]?.failure != nil, let node = state.index.node(named: phase.path)
+    else { return [] }
+    return state.writers(deciding: state.index[node]).compactMap(state.index.step)
+      .filter { !$0.changesHost && $0.askedValue == nil }
+      .map { Instance($0.path, batch: state.sharedBatch(of: phase, with: $0.path)) }
+      .filter { state.steps[$0] != nil }
   }
 }
 

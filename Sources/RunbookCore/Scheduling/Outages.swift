@@ -191,17 +191,23 @@ extension RunState {
   }
 
   /// The `when` conditions that held while the task's host was excluded, and must be evaluated again for that
-  /// host. Omits the `when` of an alternative, and of a block in which the host has already acted.
+  /// host. Omits the `when` of an alternative, and of a block in which the host has already acted. A step's own
+  /// `when` also counts again if its other hosts have run with an answer or input that has been replaced.
   func conditionsMissed(
     by id: TaskID
   ) -> [(when: Expression, environment: Int, place: Instance)] {
-    guard !previouslyExcluded.isEmpty, let node = index.node(of: id.step),
-      let step = index.step(id.step)
+    guard !previouslyExcluded.isEmpty || !corrections.outdatedTasks.isEmpty,
+      let node = index.node(of: id.step), let step = index.step(id.step)
     else { return [] }
     var result: [(when: Expression, environment: Int, place: Instance)] = []
-    if let when = step.when, previouslyExcluded.contains(id), tasks[id]?.attempts.isEmpty ?? true {
+    if let when = step.when,
+      previouslyExcluded.contains(id) && tasks[id]?.attempts.isEmpty ?? true
+        || !reinstated.contains(id)
+          && corrections.outdatedTasks.contains(where: { $0.instance == id.instance })
+    {
       result.append((when, step.environment, id.instance))
     }
+    if previouslyExcluded.isEmpty { return result }
     for (_, parent, scope) in surroundings(of: node, batch: id.batch) {
       guard case .sequence(_, let when?, let environment?) = index[parent].kind,
         !index.isAlternative(parent),
@@ -232,7 +238,11 @@ extension RunState {
             .map { members(of: $0, at: step).contains { $0 == id.host } } ?? false
         return (isMember ? [id.target] : hosts).map { TaskID(path, on: $0, batch: scope.batch) }
       }
-    }.filter { (isUndoing || !isUndone($0)) && !Participation(of: $0, in: self).isGone }
+    }.filter { change in
+      guard Participation(of: change, in: self).isGone else { return isUndoing || !isUndone(change) }
+      // A host that a correction has removed is still rolled back, and so needs its drain.
+      return isUndoing && Participation(of: id, in: self).isGone && !isLeftBehind(change)
+    }
   }
 
   /// The tasks that an outage kept from starting, in reading order. A step without tasks is

@@ -71,6 +71,8 @@ extension Participation {
     let why = Reasons(state: state)
     let reason =
       switch work {
+      case .start where state.reinstated.contains(id):
+        why.leftBehind(id) ?? why.deferred(id) ?? why.givenUp(id)
       case .start:
         why.deserted(id.instance) ?? why.leftBehind(id) ?? why.removed(id) ?? why.deferred(id)
           ?? why.givenUp(id)

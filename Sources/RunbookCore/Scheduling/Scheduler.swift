@@ -95,8 +95,8 @@ package enum Scheduler {
       guard let step = pass.state.index.step(id.step), step.question == nil else { continue }
       if TaskScheduler(step).run(id, mayStart: false, &pass) == .active { isActive = true }
     }
-    // A correction may have reopened a step before a `rollback at end` that is running.
-    for key in pass.state.inFlight {
+    // A cancel waits for a `rollback at end` that is running, even if a correction has reopened a step before it.
+    for key in pass.state.inFlight where pass.state.cancelledBy != nil {
       guard let id = pass.state.attempts[key]?.task, pass.state.tasks[id]?.undo == .inFlight,
         pass.state.tasks[id]?.attempts.last == key, !Participation(of: id, for: .followUp, in: pass.state).isGone
       else { continue }

@@ -1,3 +1,4 @@
+import RunbookCore
 import RunbookLanguage
 import RunbookReport
 

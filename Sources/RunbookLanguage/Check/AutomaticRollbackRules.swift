@@ -11,13 +11,13 @@ enum AutomaticRollbackRules {
       guard let trigger = trigger(of: step, index), seen.insert(step.origin).inserted else {
         continue
       }
-      loader.warn(
+      loader.report(
         .rollbackAsks,
         "if the action of `\(step.name)` fails, \(trigger) has to ask before it undoes that step",
         at: step.origin, length: "step".count,
         help:
           "add the `unless` or `require` that the rollback assumes, or write `rollback anytime` if it "
-          + "can't destroy anything that was there before")
+          + "can't destroy anything that was there before", severity: .warning)
     }
   }
 
@@ -39,14 +39,16 @@ enum AutomaticRollbackRules {
 }
 
 extension FileLoader {
-  /// Warns about a place of the finished plan.
-  func warn(_ code: DiagnosticCode, _ summary: String, at origin: Origin, length: Int, help: String)
-  {
+  /// Reports a place of the finished plan.
+  func report(
+    _ code: DiagnosticCode, _ summary: String, at origin: Origin, length: Int, help: String,
+    severity: Diagnostic.Severity
+  ) {
     let place = sources.first { $0.name == origin.file }.flatMap { file in
       file.offset(of: origin).map {
         Place(file, SourceRange($0, min($0 + length, file.bytes.count)))
       }
     }
-    report(Diagnostic(code, summary, at: place, help: help, severity: .warning))
+    report(Diagnostic(code, summary, at: place, help: help, severity: severity))
   }
 }

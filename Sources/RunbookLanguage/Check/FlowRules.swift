@@ -46,11 +46,10 @@ struct FlowRules: FilePass {
       } else {
         continue
       }
-      // With a default, the check has a value to read.
       loader.report(
         Diagnostic(
-          .outputMissing, problem.summary, at: Place(scope.file, problem.range), help: problem.help,
-          severity: read.defaultValue == nil ? .error : .warning))
+          .outputMissing, problem.summary, at: Place(scope.file, problem.range), help: problem.help)
+      )
       return false
     }
     return true

@@ -1,11 +1,13 @@
 import RunbookPlan
 
-/// Warns about uses of `from output` groups that depend on which hosts the run happens to find.
+/// Reports uses of `from output` groups that depend on which hosts the run happens to find.
 struct FoundGroupRules {
   private let plan: Plan
   private let loader: FileLoader
   /// For each group that outputs select: the group that it selects from, and the rest of its statement.
   private var found: [GroupID: (pool: GroupID, selection: String)] = [:]
+  /// The steps in a `rolling` after which that block changes another group.
+  private var beforeChanges: Set<StepPath> = []
 
   init(_ plan: Plan, _ loader: FileLoader) {
     self.plan = plan
@@ -18,6 +20,19 @@ struct FoundGroupRules {
       case .condition, .names: break
       }
     }
+    guard !found.isEmpty, !loader.diagnostics.hasErrors else { return }
+    let index: PlanIndex = PlanIndex(plan)
+    var changed: [Int: Set<GroupID?>] = [:]
+    for node in index.nodes.reversed() {
+      guard case .step(let step) = node.kind else { continue }
+      for block in sequence(first: node.id, next: { index[$0].parent })
+      where index[block].loop?.group != nil {
+        if changed[block]?.contains(where: { $0 != step.group }) == true {
+          beforeChanges.insert(step.path)
+        }
+        if step.changesHost { changed[block, default: []].insert(step.group) }
+      }
+    }
   }
 
   func check() {
@@ -27,11 +42,12 @@ struct FoundGroupRules {
       guard let writer = writers.first(where: { found[$0] != nil }),
         !lineage(of: readers).contains(where: writers.contains)
       else { continue }
-      loader.warn(
+      loader.report(
         .outputByHost,
         "only the hosts of `\(name(writer))` have `\(output)`, but `\(name(readers))` reads it here",
         at: origin, length: output.utf8.count + 1,
-        help: "read `\(output)_by_host`, or give it a default: `output \(output) = …`")
+        help: "read `\(output)_by_host`, or give it a default: `output \(output) = …`",
+        severity: .warning)
     }
   }
 
@@ -47,10 +63,13 @@ struct FoundGroupRules {
       switch statement {
       case .step(let step):
         guard let group = step.group else { continue }
-        checkUse(of: group, at: step.origin, word: step.name, resolved, rolled)
+        checkUse(
+          of: group, at: step.origin, word: step.name, resolved, rolled,
+          isGuard: beforeChanges.contains(step.path))
         if step.when == nil { resolved.formUnion(lineage(of: group)) }
       case .rolling(let block):
-        checkUse(of: block.group, at: block.origin, word: "rolling", resolved, rolled)
+        checkUse(
+          of: block.group, at: block.origin, word: "rolling", resolved, rolled, isGuard: false)
         resolved.formUnion(lineage(of: block.group))
         checkWholeGroups(in: block.body, of: block.group, resolved)
         _ = visit(block.body, resolved: resolved, rolled: rolled.union([block.group]))
@@ -82,31 +101,33 @@ struct FoundGroupRules {
         group.isSingle != true,
         resolved.contains(group.id), lineage(of: group.id).dropFirst().contains(pool)
       else { continue }
-      loader.warn(
+      loader.report(
         .batchSelection,
         "`\(step.name)` runs on all hosts of `\(group.name)` in every batch of `\(name(pool))`",
         at: step.origin, length: step.name.utf8.count,
-        help: "write `rolling \(group.name)`, or `on \(name(pool)) where host in \(group.name)`")
+        help: "write `rolling \(group.name)`, or `on \(name(pool)) where host in \(group.name)`",
+        severity: .error)
     }
   }
 
+  /// - Parameter isGuard: a change follows, which other batches would then make without this step.
   private func checkUse(
     of group: GroupID, at origin: Origin, word: String, _ resolved: Set<GroupID>,
-    _ rolled: Set<GroupID>
+    _ rolled: Set<GroupID>, isGuard: Bool
   ) {
     guard let selection = found[group]?.selection,
       let pool = lineage(of: group).first(where: resolved.contains), pool != group,
       rolled.contains(pool)
     else { return }
     let (selected, all) = (name(group), name(pool))
-    loader.warn(
+    loader.report(
       .batchSelection,
       "`\(word)` is skipped in every batch of `\(all)` that has no host of `\(selected)`",
       at: origin, length: word.utf8.count,
       help:
         "to run it for every batch, declare `all_\(all)` with the same hosts as `\(all)` and write "
         + "`hosts \(selected) in all_\(all) \(selection)`; if skipping is intended, "
-        + "write `on \(all) where host in \(selected)`")
+        + "write `on \(all) where host in \(selected)`", severity: isGuard ? .error : .warning)
   }
 
   /// The group, the group that it selects from, and so on.

@@ -8,7 +8,7 @@ struct GuardRules: FilePass {
     guard role == .check || role == .openGuard else { return }
     for offset in shell.negations { reportNegation(mark(offset, in: code)) }
     guard role == .openGuard else { return }
-    for offset in shell.pipelines { reportPipeline(mark(offset, in: code)) }
+    for offset in shell.bars { reportPipeline(mark(offset, in: code)) }
   }
 
   private static let example = "`x=$(command …) || exit 2`, then test `$x`"
@@ -22,7 +22,7 @@ struct GuardRules: FilePass {
   private func reportPipeline(_ range: SourceRange) {
     report(
       .guardPipeline,
-      "a pipeline hides failures of its earlier commands, so an error could count as an answer",
+      "a pipeline exits with 1 both for a no and for many errors, so an error could count as an answer",
       range,
       help:
         "to search a command's output, write `COMMAND` says \"TEXT\"; otherwise write \(Self.example)"
@@ -61,7 +61,7 @@ struct GuardRules: FilePass {
       else { continue }
       report(
         .guardPipeline,
-        "a pipeline in \(pipeline.shown(from: command)) hides failures of its earlier commands, "
+        "a pipeline in \(pipeline.shown(from: command)) exits with 1 both for a no and for many errors, "
           + "so an error could count as an answer",
         code.range, help: "use two commands in the function: \(Self.functionExample)",
         notes: [.init(text: "written here", place: pipeline.place)])

@@ -7,6 +7,7 @@ struct LineRules: FilePass {
   func check(_ edit: WriteSyntax.Edit) {
     for (string, what) in [
       (edit.text, "the line"), (edit.pattern, "the pattern"), (edit.section, "the section"),
+      (edit.before, "the pattern"),
     ] {
       guard let string else { continue }
       literalRules.checkText(string, what)
@@ -23,12 +24,11 @@ struct LineRules: FilePass {
       report(
         .badLine, "a section is named without its brackets", section.range, help: "remove them")
     }
-    guard let pattern = edit.pattern, let text = pattern.literal, text != "?",
-      let flaw = PatternFlaw(in: text)
-    else { return }
-    loader.report(
-      Diagnostic(
-        .badLine, flaw.summary, at: Place(scope.file, pattern.range), help: flaw.help,
-        severity: flaw.isFatal ? .error : .warning))
+    for pattern in [edit.pattern, edit.before].compactMap(\.self) {
+      guard let text = pattern.literal, text != "?", let flaw = PatternFlaw(in: text) else {
+        continue
+      }
+      report(.badLine, flaw.summary, pattern.range, help: flaw.help)
+    }
   }
 }

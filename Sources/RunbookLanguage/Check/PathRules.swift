@@ -39,14 +39,14 @@ struct PathRules: FilePass {
     }
   }
 
-  /// Warns about `~/` in a path on the engine's machine, where it names a directory called `~`.
+  /// Rejects `~/` in a path on the engine's machine, where it names a directory called `~`.
   func checkLocal(_ path: StringSyntax) {
     guard case .text(let start)? = path.pieces.first?.content, start.hasPrefix("~/") else { return }
     loader.report(
       Diagnostic(
         .dangerousPath, "`~/` is expanded only in paths on hosts",
         at: Place(scope.file, path.range),
-        help: "write the full path, or one that is relative to the runbook", severity: .warning))
+        help: "write the full path, or one that is relative to the runbook"))
   }
 
   /// Whether a component of the path is `..`.

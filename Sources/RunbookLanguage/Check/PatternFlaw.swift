@@ -2,8 +2,6 @@
 struct PatternFlaw {
   let summary: String
   let help: String
-  /// grep rejects it.
-  let isFatal: Bool
 
   private static let classes: Set<String> = [
     "alnum", "alpha", "blank", "cntrl", "digit", "graph", "lower", "print", "punct", "space",
@@ -15,15 +13,13 @@ struct PatternFlaw {
     "d": "[0-9]", "D": "[^0-9]", "t": "[[:blank:]]", "h": "[[:blank:]]",
   ]
 
-  private init(_ summary: String, help: String, isFatal: Bool = true) {
+  private init(_ summary: String, help: String) {
     self.summary = summary
     self.help = help
-    self.isFatal = isFatal
   }
 
   init?(in pattern: String) {
     var (rest, open, closed) = (pattern[...], 0, 0)
-    var doubtful: PatternFlaw?
     while let character = rest.popFirst() {
       var flaw: PatternFlaw?
       switch character {
@@ -33,23 +29,18 @@ struct PatternFlaw {
       case "(":
         open += 1
         if rest.first == "?" {
-          flaw = .init("`grep -E` has no `(?…)`", help: "use a plain group", isFatal: false)
+          flaw = .init("`grep -E` has no `(?…)`", help: "use a plain group")
         }
       case ")" where open > 0: (open, closed) = (open - 1, closed + 1)
       default: break
       }
-      if let flaw, flaw.isFatal {
-        self = flaw
+      if let flaw {
+        self.init(flaw.summary, help: flaw.help)
         return
       }
-      doubtful = doubtful ?? flaw
     }
-    if open > 0 {
-      doubtful = .init(
-        "a `(` in this pattern is never closed", help: "write `[(]` for the character itself")
-    }
-    guard let doubtful else { return nil }
-    self = doubtful
+    guard open > 0 else { return nil }
+    self.init("a `(` in this pattern is never closed", help: "write `[(]` for the character itself")
   }
 
   private static func escape(_ character: Character?, groups: Int) -> PatternFlaw? {
@@ -64,8 +55,7 @@ struct PatternFlaw {
     return .init(
       "`grep -E` reads `\\\(character)` as the letter \(character)",
       help: replacements[character].map { "write `\($0)`" }
-        ?? "remove the backslash, or use a bracket expression",
-      isFatal: false)
+        ?? "remove the backslash, or use a bracket expression")
   }
 
   private static func interval(_ rest: Substring) -> PatternFlaw? {
@@ -74,8 +64,7 @@ struct PatternFlaw {
       least > most
     else { return nil }
     return .init(
-      "`{\(least),\(most)}` is an empty range", help: "put the smaller number first", isFatal: false
-    )
+      "`{\(least),\(most)}` is an empty range", help: "put the smaller number first")
   }
 
   /// Consumes a bracket expression after its `[`.

@@ -1,14 +1,13 @@
 import RunbookPlan
 
-/// Warns about shell code whose failure can go unnoticed in the shell that runs it.
+/// Rejects shell code whose failure can go unnoticed in the shell that runs it.
 struct ShellRules: FilePass {
   let scope: FileScope
 
   func check(_ code: Code, _ shell: ShellCode, _ syntax: CodeSyntax, _ role: CodeContext.Role) {
     checkDialect(of: code, shell, syntax, role)
-    guard role != .shell, role != .secret else { return }
-    checkErrexit(in: code, shell, syntax)
-    if role == .action { checkPipelines(in: code, shell, syntax) }
+    checkPipelines(in: code, shell, syntax)
+    if role != .shell, role != .secret { checkErrexit(in: code, shell, syntax) }
   }
 
   private func checkDialect(
@@ -17,7 +16,7 @@ struct ShellRules: FilePass {
     let own: ShellLibrary.BashUse? = shell.bashSyntax.map { ($0.name, place($0.offset, syntax)) }
     let named: String? = ShellCode.shell(of: code.text)
     if role == .shell {
-      // A library runs in the shell of other code. One that names bash has a warning of its own.
+      // A library runs in the shell of other code. One that names bash has an error of its own.
       if let own, named == "sh" { library.note(own) }
       return
     }
@@ -28,7 +27,7 @@ struct ShellRules: FilePass {
       ? "a secret's command always runs in `/bin/sh`; call `bash -c` in it"
       : isDefault ? Self.declaration : "name bash in the `#!` line"
     for use in [own, role == .secret ? nil : library.takeBashUse()].compactMap(\.self) {
-      warn(
+      reject(
         .bashSyntax, "\(use.name) needs bash, but `sh` runs this code", at: use.place,
         help: "write it for `sh`, or " + remedy)
     }
@@ -44,7 +43,7 @@ struct ShellRules: FilePass {
       !settings(of: code, shell).contains(where: Self.namesErrexit)
     else { return }
     let start: Int = guardRules.mark(0, in: syntax).start
-    warn(
+    reject(
       .lostErrexit, "with this `#!` line, the code continues after a command has failed",
       at: Place(scope.file, SourceRange(start, start + 2)),
       help: "add `set -eu` below it, or `set +e` if the code checks each status itself")
@@ -70,24 +69,20 @@ struct ShellRules: FilePass {
     }
   }
 
+  /// Reports the pipelines whose failures `StrictPipelines` can't bring to light.
   private func checkPipelines(in code: Code, _ shell: ShellCode, _ syntax: CodeSyntax) {
-    let called: ShellFunction.Finding? = shell.commands.lazy.filter(\.isJudged)
-      .compactMap { library.reach[$0.name]?.hidingPipe }.first
-    let own: Place? = shell.hidingPipes.first.map { place($0, syntax) }
-    guard own != nil || called != nil, !hasPipefail(code, shell) else { return }
-    warn(
-      .actionPipeline, "this action succeeds even if a command before the `|` fails",
-      at: own ?? Place(scope.file, syntax.range),
-      help: "capture that command's output first, `x=$(command …)`, or "
-        + (code.interpreter == nil ? Self.declaration : "use bash with `set -o pipefail`"),
-      notes: own != nil
-        ? [] : called.map { [.init(text: "the pipeline is here", place: $0.place)] } ?? [])
-  }
-
-  func hasPipefail(_ code: Code, _ shell: ShellCode) -> Bool {
-    ([code.interpreter?[...] ?? ""] + settings(of: code, shell)).contains {
-      $0.contains("o pipefail")
+    let summary: String = "this pipeline would succeed even if a command before the `|` fails"
+    if let offset = shell.obscurePipelines.first {
+      reject(
+        .uncheckedPipeline, summary, at: place(offset, syntax),
+        help: "write `$(…)` instead of backticks, or split the pipeline")
     }
+    guard let bar = shell.bars.first, let name = ShellCode.shell(of: code.text),
+      !StrictPipelines.shells.contains(name), !code.text.contains("pipefail")
+    else { return }
+    reject(
+      .uncheckedPipeline, summary, at: place(bar, syntax),
+      help: "run it with sh or bash, or add `set -o pipefail` for \(name)")
   }
 
   private static let declaration: String = "declare `shell is \"bash\"`"
@@ -96,11 +91,7 @@ struct ShellRules: FilePass {
     Place(scope.file, guardRules.mark(offset, in: syntax))
   }
 
-  private func warn(
-    _ code: DiagnosticCode, _ summary: String, at place: Place, help: String,
-    notes: [Diagnostic.Note] = []
-  ) {
-    loader.report(
-      Diagnostic(code, summary, at: place, help: help, notes: notes, severity: .warning))
+  private func reject(_ code: DiagnosticCode, _ summary: String, at place: Place, help: String) {
+    loader.report(Diagnostic(code, summary, at: place, help: help))
   }
 }

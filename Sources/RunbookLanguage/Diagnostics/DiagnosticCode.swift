@@ -69,11 +69,10 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case shellcheck = "R317"
   case missingFile = "R318"
   case batchSelection = "R330"
-  case contentPipeline = "R325"
   case badLine = "R326"
   case idleValidation = "R327"
   case rollbackAsks = "R328"
-  case actionPipeline = "R340"
+  case uncheckedPipeline = "R340"
   case lostErrexit = "R341"
   case bashSyntax = "R342"
   case askForm = "R380"
@@ -369,23 +368,16 @@ extension DiagnosticCode {
     """,
     .guardPipeline:
       """
-    `missing-tool | grep -q x` exits with 1, as if x were absent, so the guard would let the \
-    action run. Use two commands: `x=$(docker ps) || exit 2`, then test `$x`. `pipefail` does \
-    not help.
+    Without its daemon, `docker ps | grep -q x` exits with 1, as if x were absent, so the guard would let the \
+    action run. Use two commands: `x=$(docker ps) || exit 2`, then test `$x`. Many commands \
+    exit with 1 for an error too, so the pipeline's status can't tell the two apart.
     """,
-    .contentPipeline:
+    .uncheckedPipeline:
       """
-    `grep x missing | sed …` prints nothing and exits with 0, so `write` would install an empty \
-    file. Reprise sets `pipefail` for content, but some shells (dash on Debian 12) lack it, and \
-    it stays off if a reader such as `head` or `grep -q` may exit early. Capture the first \
-    command's output in a variable, or declare `shell is "bash"`.
-    """,
-    .actionPipeline:
-      """
-    A pipeline has the status of its last command, so `pg_dump | gzip` succeeds with an empty \
-    backup. `shell is "bash"`, in the runbook or in site.runbook, makes it fail. Under `sh`, \
-    write the output to a file or a variable first. If the failure does not matter, say so: \
-    `{ command || true; } | …`, or `|| true` after the whole pipeline.
+    A command that fails before a `|` fails its pipeline, so that `pg_dump typo | gzip` is no \
+    backup. Reprise can ensure that in sh and bash, for up to 60 commands. It can't between \
+    backticks if an escape changes what the `|` joins, as in nested ones: write `$(…)` there. \
+    In another shell, add `set -o pipefail`.
     """,
     .lostErrexit:
       """

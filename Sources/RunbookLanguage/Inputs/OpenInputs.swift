@@ -1,7 +1,7 @@
 import RunbookPlan
 
 extension Binder {
-  /// Warns about each input that takes any text from anyone, and selects a path, an address or hosts. Only for `check`:
+  /// Warns about each input that takes any text from anyone, and selects a path, an address or hosts. Only where there may be guests:
   /// on the command line, the operator can choose all of these anyway.
   package static func openInputs(of result: Compiler.Result) -> [Diagnostic] {
     guard let plan = result.plan else { return [] }

@@ -3,7 +3,8 @@ import RunbookPlan
 /// A column that seems to hold the addresses, in a table whose hosts are reached by their names.
 struct AddressHint: Sendable {
   let column: String
-  let warning: Diagnostic
+  /// An error if the heading says that these are the addresses; otherwise the column is only a guess.
+  let diagnostic: Diagnostic
 
   private static let headingWords: Set<Substring> = [
     "addr", "address", "addresses", "adresse", "dns", "fqdn", "host", "hostname", "ip", "ipaddr",
@@ -33,16 +34,20 @@ struct AddressHint: Sendable {
       let hasPorts: Bool = hosts.contains {
         $0.columns[column].flatMap(HostAddress.beforePort) != nil
       }
+      let words: [Substring] = words(of: column).filter { $0 != "name" }
+      let isCertain: Bool =
+        namesAddress(words) && loginWords.isSuperset(of: words)
+        && hosts.contains { $0.route == nil }
       let preparation: String = hasPorts ? "move their ports to a column `port` and " : ""
       return AddressHint(
         column: column,
-        warning: Diagnostic(
+        diagnostic: Diagnostic(
           .unusedAddress, "the column `\(column)` is not used: hosts are reached by their names",
           at: Place(inventory.file, heading.range),
           help:
             "to connect to these addresses, \(preparation)declare `inventory \"…\" { address \(column) }`; "
             + "to keep the names, declare their column as `address`",
-          severity: .warning))
+          severity: isCertain ? .error : .warning))
     }
   }
 

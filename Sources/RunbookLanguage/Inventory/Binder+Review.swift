@@ -93,7 +93,7 @@ extension Binder {
     }
   }
 
-  // MARK: - Warnings
+  // MARK: - Likely mistakes
 
   /// Call this last, so that warnings can't crowd errors out of the limited list.
   mutating func warnAboutSelection() {
@@ -128,14 +128,14 @@ extension Binder {
     guard isWhole, !selected.isEmpty, !inventory.addressHints.isEmpty else { return }
     // A runbook that reads such a column has another use for it.
     let read: Set<String> = columnsRead(among: Set(inventory.addressHints.map(\.column)))
-    if read.isEmpty { diagnostics.report(inventory.addressHints[0].warning) }
+    if read.isEmpty { diagnostics.report(inventory.addressHints[0].diagnostic) }
   }
 
   private mutating func warn(_ misses: [FilterReview.NearMiss], at origin: Origin) {
     for miss in misses {
       report(
         .nearMiss, miss.summary, at: origin, mentioning: "\"\(miss.text)\"", help: miss.help,
-        severity: .warning)
+        severity: miss.isCertain ? .error : .warning)
     }
   }
 

@@ -414,17 +414,19 @@ extension Binder {
     }
   }
 
-  /// Gives one warning for all invalid rows that no group selects.
+  /// Reports once for all invalid rows that no group selects. A row whose cells may have shifted is an error,
+  /// because nobody knows whether a group should select it.
   private mutating func warnAboutRest(_ inventory: Inventory) {
     let wrong = inventory.rows.enumerated().compactMap { index, row in
       selected.contains(index) ? nil : row.problem
     }
-    guard let first = wrong.first else { return }
+    let shifted = wrong.first { $0.code == .inventoryRow }
+    guard let first = shifted ?? wrong.first else { return }
     let others = wrong.count == 1 ? "" : ", and \(wrong.count - 1) more like it"
     diagnostics.report(
       Diagnostic(
-        .skippedRows, "\(first.summary)\(others); no group selects it", at: first.place,
-        help: first.help, severity: .warning))
+        .skippedRows, "\(first.summary)\(others); " + (shifted == nil ? "no group selects it" : "its host may be left out"),
+        at: first.place, help: first.help, severity: shifted == nil ? .warning : .error))
   }
 }
 

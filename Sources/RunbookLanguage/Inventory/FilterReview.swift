@@ -7,6 +7,8 @@ struct FilterReview {
     let text: String
     let summary: String
     let help: String
+    /// A host has the text in another spelling. Anything else is a guess at a typo.
+    var isCertain: Bool = false
   }
 
   /// `column == "text"`, `"text" in column`, or one word of `column in "some words"`.
@@ -22,8 +24,11 @@ struct FilterReview {
 
   /// - Parameter findsTypos: false if the group is empty, whose error already suggests a spelling.
   func nearMisses(in condition: Expression, findsTypos: Bool) -> [NearMiss] {
-    comparisons(in: condition).filter { !$0.text.isEmpty }.compactMap { comparison in
-      unknownGroup(comparison) ?? nearRow(comparison) ?? (findsTypos ? typo(comparison) : nil)
+    let all: [Comparison] = comparisons(in: condition).filter { !$0.text.isEmpty }
+    return all.compactMap { comparison in
+      let named: Set<String> = Set(all.filter { $0.column == comparison.column }.map(\.text))
+      return unknownGroup(comparison) ?? nearRow(comparison, besides: named)
+        ?? (findsTypos ? typo(comparison) : nil)
     }
   }
 
@@ -50,7 +55,8 @@ struct FilterReview {
       help: Suggestion.help(for: text, among: names) ?? "check the name of the group")
   }
 
-  private func nearRow(_ comparison: Comparison) -> NearMiss? {
+  /// - Parameter named: the spellings that the filter compares with, which its author has therefore thought of.
+  private func nearRow(_ comparison: Comparison, besides named: Set<String>) -> NearMiss? {
     let (column, text) = (comparison.column, comparison.text)
     let folded = text.lowercased()
     let words: [String] = Self.words(of: text)
@@ -58,21 +64,23 @@ struct FilterReview {
     for row in inventory.rows {
       guard let cell = row.host.columns[column], seen.insert(cell).inserted else { continue }
       let values = values(in: cell, comparison)
-      if values.contains(text) { continue }
+      if !named.isDisjoint(with: values) { continue }
       let isList = comparison.isMembership || row.lists.contains(column)
       let items = cell.lowercased().split { ",;|[]'\"".contains($0) || isList && $0.isWhitespace }
       let help: String
       if values.contains(where: { $0.lowercased() == folded }) {
-        help = "they differ only in letter case; use one spelling"
+        help = "they differ only in letter case; use one spelling, or compare with both"
       } else if items.contains(where: { SavedText.trimmed(String($0)) == folded }) {
         help = "`\"\(text)\" in \(column)` searches a list separated by spaces, not by commas"
       } else if !words.isEmpty, values.contains(where: { Self.words(of: $0) == words }) {
-        help = "they differ only in punctuation, spacing or invisible characters; use one spelling"
+        help =
+          "they differ only in punctuation, spacing or invisible characters; use one spelling, or compare with both"
       } else {
         continue
       }
       let summary = "\"\(text)\" does not match `\(row.host.name)`, whose `\(column)` is "
-      return NearMiss(text: text, summary: summary + "\"\(cell.prefix(80))\"", help: help)
+      return NearMiss(
+        text: text, summary: summary + "\"\(cell.prefix(80))\"", help: help, isCertain: true)
     }
     return nil
   }

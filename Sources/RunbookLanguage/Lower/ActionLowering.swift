@@ -73,9 +73,7 @@ struct ActionLowering: FilePass {
     var content = Action.Content.text(Template(text: ""))
     switch write.content {
     case .code(let code)?:
-      let lowered = codeLowering.lower(code, .init(role: .text, group: context.group))
-      if !code.isDamaged { ContentRules(scope: scope).checkPipelines(in: lowered, at: code.range) }
-      content = .code(lowered)
+      content = .code(codeLowering.lower(code, .init(role: .text, group: context.group)))
     case .text(let text)?: content = .text(valueLowering.template(text, context))
     case .file(let path, let names)?: content = .text(text(of: path, names, context))
     case .lines(let edits)?: return lower(edits, of: write, context)
@@ -107,10 +105,12 @@ struct ActionLowering: FilePass {
       return LineEdit(
         isRemoval: edit.isRemoval, text: edit.text.map { valueLowering.template($0, context) },
         pattern: edit.pattern.map { valueLowering.template($0, context) },
-        section: edit.section.map { valueLowering.template($0, context) })
+        section: edit.section.map { valueLowering.template($0, context) },
+        before: edit.before.map { valueLowering.template($0, context) })
     }
     let (mode, owner) = (literalRules.mode(of: write), literalRules.owner(of: write))
-    guard edits.count == 1, !edits[0].isRemoval, edits[0].section == nil, let text = edits[0].text
+    guard edits.count == 1, !edits[0].isRemoval, edits[0].section == nil, edits[0].before == nil,
+      let text = edits[0].text
     else {
       return .editLines(path: path, edits: edits, mode: mode, owner: owner)
     }

@@ -95,8 +95,7 @@ struct CodeLowering: FilePass {
             + (shell == "bash" && usual != shell
               ? "declare `shell is \"bash\"`"
               : "start all shell code with `#!/usr/bin/env \(shell)`"),
-          notes: [.init(text: "it is prepended here", place: Place(scope.file, code.range))],
-          severity: .warning))
+          notes: [.init(text: "it is prepended here", place: Place(scope.file, code.range))]))
     }
   }
 

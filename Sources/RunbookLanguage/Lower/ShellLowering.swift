@@ -152,8 +152,7 @@ struct ShellLowering: FilePass {
         && !shell.assigned.contains($0.name) && seen.insert($0.name).inserted
     }
     let facts = ShellFunction(
-      negation: first(shell.negations), pipeline: first(shell.pipelines),
-      hidingPipe: first(shell.hidingPipes),
+      negation: first(shell.negations), pipeline: first(shell.bars),
       host: host.map {
         .init(
           function: function.name, place: Place(scope.file, variableRules.range(of: $0, in: code)))

@@ -204,17 +204,20 @@ struct ActionParser: Grammar {
     }
   }
 
-  /// `line "TEXT" [matching "REGEX"]`, `no line "TEXT"` or `no line matching "REGEX"`, then `[in section "NAME"]`
+  /// `line "TEXT" [matching "REGEX"] [before "REGEX"]`, `no line "TEXT"` or `no line matching "REGEX"`, then `[in section "NAME"]`
   private func line(isRemoval: Bool) -> WriteSyntax.Edit? {
     var edit = WriteSyntax.Edit(isRemoval: isRemoval)
     if !isRemoval || !cursor.isWord("matching") {
       edit.text = stringParser.requiredString(isRemoval ? "the line, or `matching`" : "the line")
       if edit.text == nil { return nil }
     }
-    var options = FormOptions("matching", "in")
+    var options =
+      isRemoval ? FormOptions("matching", "in") : FormOptions("matching", "before", "in")
     while let option = optionParser.option(&options) {
       if option.name == "matching" {
         edit.pattern = stringParser.requiredString("a regular expression")
+      } else if option.name == "before" {
+        edit.before = stringParser.requiredString("a regular expression")
       } else if optionParser.require("section") {
         edit.section = stringParser.requiredString("the name of a section")
       }

@@ -19,8 +19,6 @@ struct ShellFunction: Sendable {
   var negation: Finding?
   /// Where its body has a pipeline.
   var pipeline: Finding?
-  /// Where its body has a pipeline that can hide a failure.
-  var hidingPipe: Finding?
   /// Where its body reads `$host` or `$host_…`.
   var host: Finding?
   /// The columns of the host that its body reads, each once.
@@ -39,7 +37,7 @@ struct ShellFunction: Sendable {
     }
     var reach = functions
     let aspects: [WritableKeyPath<ShellFunction, Finding?>] = [
-      \.negation, \.pipeline, \.hidingPipe, \.host,
+      \.negation, \.pipeline, \.host,
     ]
     for aspect in aspects {
       // Breadth first, so that the nearest finding is reported.

@@ -265,14 +265,3 @@ package struct ShellReview {
       || lists.contains(variable)
   }
 }
-
-extension ShellCode {
-  /// The name of the shell that runs the code: what its `#!` line names, else `usual`; nil for a program
-  /// that is no shell.
-  static func shell(of text: String, or usual: String = "sh") -> String? {
-    let (command, isShell) = interpreter(of: text)
-    guard isShell else { return nil }
-    let words = (command ?? usual).split { $0 == " " || $0 == "/" }.map(String.init)
-    return words.first(where: shells.contains)
-  }
-}

@@ -113,21 +113,3 @@ package final class SourceFile: Sendable {
 
   var startsWithByteOrderMark: Bool { bytes.starts(with: [0xEF, 0xBB, 0xBF]) }
 }
-
-/// A half-open range of byte offsets in one file.
-package struct SourceRange: Hashable, Sendable {
-  package var start: Int
-  package var end: Int
-
-  package init(_ start: Int, _ end: Int) {
-    self.start = start
-    self.end = end
-  }
-
-  var isEmpty: Bool { start >= end }
-
-  /// From the beginning of this range to the end of another.
-  func through(_ other: SourceRange) -> SourceRange {
-    SourceRange(start, max(end, other.end))
-  }
-}

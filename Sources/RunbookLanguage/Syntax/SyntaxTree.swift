@@ -451,6 +451,7 @@ struct WriteSyntax: Sendable {
     var text: StringSyntax?
     var pattern: StringSyntax?
     var section: StringSyntax?
+    var before: StringSyntax?
   }
   /// `parents ["MODE"]`
   struct Parents: Sendable {

@@ -15,7 +15,8 @@ struct LineAction: ActionKind {
   var line: String { verb + destination.path.source }
   var deed: String? { isOneLine ? "sets a line of a file" : "edits a file" }
   var templates: [Template] {
-    [destination.path] + edits.flatMap { [$0.text, $0.pattern, $0.section] }.compactMap(\.self)
+    [destination.path]
+      + edits.flatMap { [$0.text, $0.pattern, $0.section, $0.before] }.compactMap(\.self)
   }
   var file: Template? { destination.path }
 
@@ -24,7 +25,9 @@ struct LineAction: ActionKind {
   func values(_ context: ActionContext) -> [String: String] {
     var values = destination.values(context, restriction: "")
     let fields: [String] = edits.flatMap { edit in
-      [edit.isRemoval ? "remove" : "set", edit.section.map { "[" + context.text($0) } ?? ""]
+      let verb: String =
+        edit.isRemoval ? "remove" : edit.before.map { "set " + context.text($0) } ?? "set"
+      return [verb, edit.section.map { "[" + context.text($0) } ?? ""]
         + [edit.pattern, edit.text].map { $0.map(context.text) ?? "" }
     }
     values["reprise_edits"] = fields.joined(separator: "\n")

@@ -22,7 +22,8 @@ struct UploadAction: ActionKind {
 
   func values(_ context: ActionContext) -> [String: String] {
     let digest = context.transferred
-    var values = destination.values(context, restriction: digest?.mode.map(FileDestination.restriction) ?? "")
+    var values = destination.values(
+      context, restriction: digest?.mode.map(FileDestination.restriction) ?? "")
     values["reprise_local"] = context.text(local)
     values["reprise_size"] = String(digest?.size ?? 0)
     values["reprise_sha256"] = digest?.sha256 ?? ""

@@ -4,6 +4,8 @@ package struct AdHocCommand: Codable, Hashable, Sendable {
   package static let listedName: String = "(exec)"
   /// The generated runbook's group.
   package static let group: String = "exec_hosts"
+  /// The generated runbook's input that holds the command.
+  package static let variable: String = "exec_command"
   /// An input that the generated runbook has only if something was piped to the command.
   package static let inputSeal: String = "exec_input_seal"
 

@@ -5,20 +5,24 @@ package struct LineEdit: Codable, Hashable, Sendable {
   package var text: Template?
   package var pattern: Template?
   package var section: Template?
+  /// A pattern: the line must stand above the first line that matches it.
+  package var before: Template?
 
   package init(
-    isRemoval: Bool = false, text: Template?, pattern: Template?, section: Template? = nil
+    isRemoval: Bool = false, text: Template?, pattern: Template?, section: Template? = nil,
+    before: Template? = nil
   ) {
     self.isRemoval = isRemoval
     self.text = text
     self.pattern = pattern
     self.section = section
+    self.before = before
   }
 
   var source: String {
     let parts: [String?] = [
       isRemoval ? "no line" : "line", text?.source, pattern.map { "matching " + $0.source },
-      section.map { "in section " + $0.source },
+      before.map { "before " + $0.source }, section.map { "in section " + $0.source },
     ]
     return parts.compactMap(\.self).joined(separator: " ")
   }

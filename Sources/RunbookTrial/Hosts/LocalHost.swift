@@ -99,7 +99,10 @@ extension LocalHost: SecretReader {
       let variables = secret.variables(in: plan.environments, given: binding.inputs).map {
         "\($0.name)=\($0.value)"
       }
-      let words = ["timeout", "20", "env"] + variables + ["/bin/sh", "-euc", command.text]
+      let words =
+        ["timeout", "20", "env"] + variables + [
+          "/bin/sh", "-euc", StrictPipelines.rewriting(command.text),
+        ]
       code = "cd \(RunbookCopy.directory) && " + words.map(ShellQuoting.word).joined(separator: " ")
     case .prompt: code = "false"
     }

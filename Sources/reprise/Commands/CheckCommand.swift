@@ -60,7 +60,8 @@ struct CheckCommand: Command {
     var told: Set<String> = []
     for (shell, (file, result)) in zip(shells, compiled) {
       let files = Set(result.sources.map(\.name))
-      let ofCode = (reviews[shell, default: []] + Binder.openInputs(of: result)).filter { found in
+      let forGuests = ServiceConfiguration.current == nil ? [] : Binder.openInputs(of: result)
+      let ofCode = (reviews[shell, default: []] + forGuests).filter { found in
         guard let origin = found.origin, files.contains(origin.file),
           !found.repeats(result.diagnostics)
         else { return false }

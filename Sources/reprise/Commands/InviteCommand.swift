@@ -1,6 +1,7 @@
 import ArgumentParser
 import RunbookApp
 import RunbookCore
+import RunbookLanguage
 import RunbookReport
 import RunbookSystem
 
@@ -92,6 +93,7 @@ struct InviteCommand: Command {
         throw CommandError.usage("what may the members of \(name) do?", help: "add --role, such as --role view")
       }
       let new = try rights.applied(to: old?.rights ?? .full)
+      try checkFixedInputs(of: new)
       let guest = invitations.invite(name) { guest in
         (guest.rights, guest.isGroup) = (new, group || guest.isGroup)
         if expires != nil { guest.expires = lifetime.map { SystemClock().now() + $0 } }
@@ -99,6 +101,7 @@ struct InviteCommand: Command {
       return (guest, invitations.address(of: guest))
     }
     warn(about: guest)
+    warnAboutOpenInputs(for: guest)
     let summary = ([guest.name] + limits(of: guest)).joined(separator: "  ")
     Output.standard.write((guest.isGroup ? summary : token ? guest.secret : link) + "\n")
     return .done
@@ -154,19 +157,41 @@ struct InviteCommand: Command {
       Output.error.write("It still expires at \(time); use --expires to change that.\n")
     }
     // Only a warning: the server may have other runbooks than this directory.
-    if rights.named.isEmpty, rights.input.isEmpty { return }
+    if rights.named.isEmpty { return }
     let known = RunbookDirectory(path: place.directory).startableNames
     for pattern in rights.named where !known.contains(where: pattern.matches) {
       Output.error.write("warning: `reprise list` shows no runbook named `\(pattern)` here\n")
     }
+  }
+
+  /// The runbooks here that these rights cover.
+  private func runbooks(of rights: Rights) -> [Compiler.Result] {
+    RunbookDirectory(path: place.directory).startableNames
+      .filter { name in rights.grants.contains { $0.runbooks.matches(name) } }
+      .compactMap { name in
+        (try? RunbookDirectory.find(name, in: place.directory)).flatMap { try? $0.compile($1) }
+      }
+  }
+
+  /// A misspelt input would fix nothing, and leave the real one to the guest.
+  private func checkFixedInputs(of new: Rights) throws(CommandError) {
     if rights.input.isEmpty { return }
-    // A misspelt input would fix nothing.
-    let declared = known.filter { name in grants.contains { $0.runbooks.matches(name) } }.flatMap { name -> [String] in
-      guard let (directory, file) = try? RunbookDirectory.find(name, in: place.directory) else { return [] }
-      return (try? directory.load(file))?.plan.inputs.map(\.name) ?? []
+    let plans: [Plan] = runbooks(of: new).compactMap(\.draft)
+    let declared: [String] = plans.flatMap { $0.inputs.map(\.name) }
+    guard let name = Set((new.grants.first?.inputs ?? [:]).keys).subtracting(declared).min() else { return }
+    throw .usage(
+      "none of these runbooks has an input `\(name)`",
+      help: Suggestion.help(for: name, among: declared)
+        ?? "check its name, or pass the server's runbooks with --runbooks DIR")
+  }
+
+  /// Tells what a guest with limited rights could choose freely.
+  private func warnAboutOpenInputs(for guest: Invitations.Guest) {
+    guard !guest.rights.isFull, guest.rights.grants.contains(where: { $0.roles.contains(.start) }) else { return }
+    let found: [Diagnostic] = runbooks(of: guest.rights).flatMap(Binder.openInputs)
+    for warning in found.map({ ($0.origin?.place ?? "") + ": " + $0.summary }).withoutRepeats {
+      Output.error.write("warning: \(Printable.text(warning))\n")
     }
-    for name in Set((grants.first?.inputs ?? [:]).keys).subtracting(declared).sorted() {
-      Output.error.write("warning: none of these runbooks has an input `\(name)` here\n")
-    }
+    if !found.isEmpty { Output.error.write("  = help: `reprise check --explain R505` says how to limit them\n") }
   }
 }

@@ -80,10 +80,11 @@ struct WireTests {
     var next = exchange
     next.key = "2.1"
     next.environment = ["x": "3"]
-    next.items.insert(.ask(.require, "true", says: "it"), at: 0)
+    next.items.insert(.ask(.require, "true", says: "."), at: 0)
     #expect(
       try text(.exchange(next))
-        == "unset y;export x='3';_t 2 'true';_r 2_1 '' ''&&_w&&_q r 0 20000 0 'it' 2&&_a 5000 1&&_e\n"
+        == "unset y;export x='3';_t 2 'true';_r 2_1 '' ''&&_w&&_q r 0 20000 0 "
+        + #"'set -- "  $1  " '\''.'\'';case $1 in *"$2"*);;*)false;esac' 2&&_a 5000 1&&_e"# + "\n"
     )
     #expect(
       try text(

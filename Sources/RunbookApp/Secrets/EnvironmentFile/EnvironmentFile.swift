@@ -34,8 +34,8 @@ package enum EnvironmentFile {
     }
     if any.contains("\u{FFFD}") { return .refused("\(subject) is not valid UTF-8") }
     if byShell == byDotenv {
-      let isIncomplete = dotenv?.hasUnsetReference ?? false
-      return .value(any, warning: isIncomplete ? "\(subject) refers to an unset variable" : nil)
+      return dotenv?.hasUnsetReference == true
+        ? .refused("\(subject) refers to an unset variable") : .value(any)
     }
     let difference = "sh and python-dotenv read \(subject) differently (\(cause(dotenv?.source)))"
     if let byShell, shell?.line == line,

@@ -1,17 +1,15 @@
-import RunbookPlan
-
 /// `$name`, `${name…` or `${#name…`, as written in shell code, strings and template files.
-struct VariableReference {
+package struct VariableReference {
   /// Empty if no name follows the dollar sign.
-  let name: SourceRange
-  let isBraced: Bool
+  package let name: SourceRange
+  package let isBraced: Bool
   /// The offset after `$name` or `${name}`; nil for anything else, such as `${name:-default}`.
-  let end: Int?
+  package let end: Int?
 
   /// - Parameters:
   ///   - text: begins with the dollar sign. Offsets are indices of this slice.
   ///   - isLowerCase: accept only the spelling of a runbook's own names.
-  init(_ text: ArraySlice<UInt8>, isLowerCase: Bool = false) {
+  package init(_ text: ArraySlice<UInt8>, isLowerCase: Bool = false) {
     isBraced = text.dropFirst().first == UInt8(ascii: "{")
     let isLength = !isLowerCase && text.starts(with: "${#".utf8)
     let rest = text.dropFirst(isLength ? 3 : isBraced ? 2 : 1)
@@ -24,7 +22,9 @@ struct VariableReference {
   }
 
   /// One for each dollar sign in the text.
-  static func all(in text: ArraySlice<UInt8>) -> [(start: Int, reference: VariableReference)] {
+  package static func all(in text: ArraySlice<UInt8>) -> [(
+    start: Int, reference: VariableReference
+  )] {
     text.indices.filter { text[$0] == UInt8(ascii: "$") }.map {
       ($0, VariableReference(text[$0...]))
     }

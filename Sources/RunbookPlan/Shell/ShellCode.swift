@@ -1,54 +1,56 @@
-import RunbookPlan
-
 /// The variables that shell code reads and sets, and the constructs that can hide a failing exit status.
 ///
 /// The scan is approximate: it follows quotes, expansions, here-documents and command substitution, but not
 /// the meaning of commands. Offsets are in bytes of the code's text.
 package struct ShellCode: Sendable {
-  struct Read: Sendable {
-    var name: String
-    var offset: Int
+  package struct Read: Sendable {
+    package var name: String
+    package var offset: Int
   }
   /// `$name` and `${name}` outside of single quotes; not `${name:-…}` and its like.
-  var reads: [Read] = []
+  package var reads: [Read] = []
   /// Variables that the code itself assigns.
-  var assigned: [String] = []
+  package var assigned: [String] = []
   /// `!` before a command, except in the condition of an `if` or a loop.
-  var negations: [Int] = []
+  package var negations: [Int] = []
   /// `|` between commands.
-  var pipelines: [Int] = []
-  /// Those `|` at which `pipefail` would stop the code: the command before can fail, and the status counts.
-  var hidingPipes: [Int] = []
+  package var bars: [Int] = []
+  /// The pipelines that `StrictPipelines` can rewrite.
+  var pipelines: [Pipeline] = []
+  /// The starts of those that it can't.
+  package var obscurePipelines: [Int] = []
+  /// The file descriptors that its redirections open.
+  var descriptors: Set<Int> = []
   /// The first construct that needs bash.
-  var bashSyntax: BashSyntax?
+  package var bashSyntax: BashSyntax?
   /// Whether `eval`, `source` or `.` may set any name.
-  var setsAnything = false
+  package var setsAnything = false
   /// The functions that it declares, inner ones before those around them.
-  var functions: [Function] = []
+  package var functions: [Function] = []
   /// The first word of each command. Collected only with `wantsCommands`.
-  var commands: [Command] = []
+  package var commands: [Command] = []
 
-  struct Command: Sendable {
-    var name: String
-    var offset: Int
+  package struct Command: Sendable {
+    package var name: String
+    package var offset: Int
     /// Whether it is outside all functions and substitutions, so that it runs and prints with the
     /// code itself.
-    var isOutside: Bool
-    /// Whether its failure can stop the code: it is in no condition, and in no argument of another command.
-    var isJudged: Bool
+    package var isOutside: Bool
   }
 
-  struct Function: Sendable {
-    var name: String
+  package struct Function: Sendable {
+    package var name: String
     /// From its name to the end of its body.
-    var range: Range<Int>
+    package var range: Range<Int>
   }
 
-  init(_ text: String, wantsCommands: Bool = false) {
+  package init(_ text: String, wantsCommands: Bool = false) {
     var scanner = ShellScanner(Array(text.utf8))
     scanner.wantsCommands = wantsCommands
     scanner.run()
     self = scanner.found
+    pipelines = scanner.pipelines.found
+    obscurePipelines += pipelines.filter { $0.stages.count > StrictPipelines.mostStages }.map(\.range.lowerBound)
   }
 
   init() {}
@@ -75,23 +77,32 @@ package struct ShellCode: Sendable {
     return found
   }
 
-  static let shells: Set<String> = ["sh", "bash", "dash", "ash", "ksh", "mksh", "zsh"]
+  package static let shells: Set<String> = ["sh", "bash", "dash", "ash", "ksh", "mksh", "zsh"]
 
   /// The command of a `#!` line, and whether it is a shell.
-  static func interpreter(of text: String) -> (command: String?, isShell: Bool) {
+  package static func interpreter(of text: String) -> (command: String?, isShell: Bool) {
     guard text.utf8.first == UInt8(ascii: "#"), text.hasPrefix("#!") else { return (nil, true) }
     let line = text.dropFirst(2).prefix { $0 != "\n" }
     let words = line.split(separator: " ").map(String.init)
     guard let first = words.first else { return (nil, true) }
     var program = base(first)
     if program == "env" || program == "busybox" {
-      program = words.dropFirst().first { !$0.hasPrefix("-") }.map(base) ?? program
+      program = words.dropFirst().first { !$0.hasPrefix("-") && !$0.contains("=") }.map(base) ?? program
     }
     return (words.joined(separator: " "), shells.contains(program))
   }
 
+  /// The name of the shell that runs the code: what its `#!` line names, else `usual`; nil for a program
+  /// that is no shell.
+  package static func shell(of text: String, or usual: String = "sh") -> String? {
+    let (command, isShell) = interpreter(of: text)
+    guard isShell else { return nil }
+    let words = (command ?? usual).split { $0 == " " || $0 == "/" }.map(String.init)
+    return words.first(where: shells.contains)
+  }
+
   /// The offset of a `#!` that has only whitespace before it, which makes it ineffective.
-  static func lateInterpreter(of text: String) -> Int? {
+  package static func lateInterpreter(of text: String) -> Int? {
     guard let first = text.utf8.first, first <= 0x20 else { return nil }
     let blanks = text.utf8.prefix { $0 <= 0x20 }.count
     let rest = text.utf8.dropFirst(blanks)
@@ -106,7 +117,7 @@ package struct ShellCode: Sendable {
 
 extension String {
   /// Whether any byte satisfies the condition. Searches the string's storage directly if it can, for speed.
-  func hasByte(_ condition: (UInt8) -> Bool) -> Bool {
+  package func hasByte(_ condition: (UInt8) -> Bool) -> Bool {
     utf8.withContiguousStorageIfAvailable { $0.contains(where: condition) }
       ?? utf8.contains(where: condition)
   }

@@ -1,8 +1,8 @@
 /// A construct that bash has and a plain `sh`, such as dash, lacks or reads differently.
-struct BashSyntax: Sendable {
+package struct BashSyntax: Sendable {
   /// As a diagnostic names it.
-  var name: String
-  var offset: Int
+  package var name: String
+  package var offset: Int
 }
 
 /// Recognizes such constructs at the scanner's position.
@@ -25,6 +25,10 @@ extension ShellScanner {
   }
 
   mutating func noteBash(argument: String?, of command: String?, at offset: Int) {
+    if command == "set", argument == "pipefail" {
+      let option: ArraySlice<UInt8>? = bytes[..<offset].suffix(12).split(separator: 0x20).last
+      pipelines.setPipefail(option?.first != UInt8(ascii: "+"))
+    }
     switch (command, argument) {
     case ("[", "=="), ("test", "=="): noteBash("`==` in a test", at: offset)
     case ("echo", "-e") where bytes[..<offset].suffix(5).elementsEqual("echo ".utf8):

@@ -1,5 +1,3 @@
-import RunbookPlan
-
 /// A command that sets the variables its arguments name.
 struct ShellBuiltin {
   private enum Kind {

@@ -1,5 +1,3 @@
-import RunbookPlan
-
 /// Scans shell code once, from left to right. Commands are handled here, words in an extension below.
 struct ShellScanner {
   enum End {
@@ -17,6 +15,7 @@ struct ShellScanner {
   var index = 0
   var depth = 0
   var found = ShellCode()
+  var pipelines = PipelineFinder()
   var hereDocuments: [HereDocument] = []
   var wantsCommands = false
   /// Functions whose body is being read, outermost first, each with the brace depth of its body.
@@ -31,11 +30,6 @@ struct ShellScanner {
   var isInBackticks = false
   /// Inside the condition of an `if` or a loop, where `!` only selects a branch.
   private var isInCondition = false
-  /// Inside a substitution whose exit status the shell discards.
-  private var isDiscarded = false
-  private var isJudged: Bool { !isInCondition && !isDiscarded }
-  /// Tells whether a group ends like `{ command || true; }`.
-  private var lastCommand: String?
   var triesPipefail = false
 
   /// Hand-written code is never nested deeper. At this depth the scanner skips the rest.
@@ -58,92 +52,90 @@ struct ShellScanner {
     var isCommand = true
     var builtin: ShellBuiltin?
     var isInBrackets = false
-    var stage = PipelineStage()
+    /// Nil for a compound command, and for a name that is quoted or expanded.
+    var command: String?
   }
 
-  mutating func commands(until end: End) {
+  /// - Parameter isCode: false for the words of an array or a pattern, which look like commands.
+  mutating func commands(until end: End, isCode: Bool = true) {
     guard depth < Self.depthLimit else {
       index = limit
       return
     }
     depth += 1
-    let outer = (isInCondition, isDiscarded)
-    (isInCondition, isDiscarded) = (false, !isJudged)
+    let outer = (isInCondition, pipelines.depth)
+    isInCondition = false
+    pipelines.open(isCode: isCode)
+    let floor = pipelines.depth
     defer {
       depth -= 1
-      (isInCondition, isDiscarded) = outer
+      isInCondition = outer.0
+      pipelines.close(to: outer.1)
     }
     var position = Position()
     while let byte = peek() {
+      let start = index
       switch byte {
       case 0x20, 0x09, 0x0D: index += 1
       case 0x0A:
         index += 1
         readHereDocuments()
-        let followsBar = position.isCommand && position.stage.isFed
-        if !position.isInBrackets, !followsBar { position = Position() }
+        if position.isInBrackets { continue }
+        pipelines.endLine()
+        position = Position()
       case UInt8(ascii: "\\") where peek(1) == 0x0A: index += 2
       case UInt8(ascii: "#"): skip { $0 != 0x0A }
       case UInt8(ascii: "`") where end == .backtick:
         index += 1
         return
-      case UInt8(ascii: ")") where !position.isInBrackets:
-        if end == .parenthesis {
-          index += 1
-          return
-        }
-        if end == .caseItem { return }
-        index += 1
-        position = Position()
-      case UInt8(ascii: "("), UInt8(ascii: ")"):
+      case UInt8(ascii: "("), UInt8(ascii: ")"), UInt8(ascii: ";"), UInt8(ascii: "&"),
+        UInt8(ascii: "|"):
         if position.isInBrackets {
           index += 1
-        } else {
-          open(&position)
-        }
-      case UInt8(ascii: ";"), UInt8(ascii: "&"):
-        if end == .caseItem, byte == UInt8(ascii: ";"),
-          peek(1) == UInt8(ascii: ";") || peek(1) == UInt8(ascii: "&")
-        {
+        } else if control(byte, &position, until: end) {
           return
         }
-        if byte == UInt8(ascii: "&"), peek(1) == UInt8(ascii: ">") { noteBash("`&>`", at: index) }
-        index += 1
-        if !position.isInBrackets { position = Position() }
-      case UInt8(ascii: "|"): bar(&position)
-      case UInt8(ascii: "<"), UInt8(ascii: ">"): redirect(isInBrackets: position.isInBrackets)
+      case UInt8(ascii: "<"), UInt8(ascii: ">"):
+        redirect(isInBrackets: position.isInBrackets)
+        pipelines.take(start..<index)
       default:
-        if word(&position, until: end) { return }
+        if word(&position, until: end, floor: floor) { return }
       }
     }
   }
 
-  private mutating func bar(_ position: inout Position) {
-    if position.isInBrackets {
+  /// Scans an operator. Returns true if it ends the command list.
+  private mutating func control(_ byte: UInt8, _ position: inout Position, until end: End) -> Bool {
+    let start = index
+    switch (Unicode.Scalar(byte), Unicode.Scalar(peek(1) ?? 0)) {
+    case ("(", _):
+      open(&position)
+      pipelines.take(start..<index)
+      return false
+    case ("&", ">"):
+      noteBash("`&>`", at: index)
       index += 1
-    } else if peek(1) == UInt8(ascii: "|") {
+      return false
+    case (")", _) where end == .parenthesis:
+      index += 1
+      return true
+    case (")", _) where end == .caseItem, (";", ";") where end == .caseItem,
+      (";", "&") where end == .caseItem:
+      return true
+    case ("|", "|"), ("&", "&"):
       index += 2
-      if let start = position.stage.start, ignoresFailure {
-        while let last = found.hidingPipes.last, last >= start { found.hidingPipes.removeLast() }
-      }
-      position = Position()
-    } else {
-      found.pipelines.append(index)
-      if position.stage.start == nil { position.stage.start = index }
-      if isJudged, position.stage.canFail { found.hidingPipes.append(index) }
+      pipelines.endCommand()
+    case ("|", let next):
+      found.bars.append(index)
+      if next == "&" { noteBash("`|&`", at: index) }
+      index += next == "&" ? 2 : 1
+      pipelines.takeBar()
+    case (let sign, _):
       index += 1
-      if peek() == UInt8(ascii: "&") {
-        noteBash("`|&`", at: index - 1)
-        index += 1
-      }
-      position = Position(stage: position.stage.next)
+      pipelines.endCommand(isInBackground: sign == "&")
     }
-  }
-
-  /// After `||`: whether `true` or `:` follows.
-  private var ignoresFailure: Bool {
-    let word = bytes[index..<limit].drop { $0 <= 0x20 }.prefix { !endsWord($0) }
-    return word.elementsEqual("true".utf8) || word.elementsEqual(":".utf8)
+    position = Position()
+    return false
   }
 
   /// `(` of a subshell, of a function or of arithmetic.
@@ -157,79 +149,70 @@ struct ShellScanner {
       if bytes[..<index].suffix(2).elementsEqual("))".utf8) { noteBash("`((…))`", at: start) }
     } else {
       index += 1
-      // Outside command position, `(` starts an array.
+      // Outside command position, `(` starts an array or a pattern.
       if function == nil, position.isCommand {
         commands(until: .parenthesis)
       } else {
-        enclosedCommands(until: .parenthesis)
+        enclosedCommands(until: .parenthesis, isCode: function != nil)
       }
     }
     if let function {
       found.functions.append(.init(name: function.name, range: function.start..<index))
     }
-    position = Position()
   }
 
   /// Scans one word and updates `position` for the next. Returns true if the word ends the command list.
-  private mutating func word(_ position: inout Position, until end: End) -> Bool {
+  private mutating func word(_ position: inout Position, until end: End, floor: Int) -> Bool {
     let start = index
-    if position.stage.start == nil { position.stage.start = start }
     if position.isCommand, let name = assignmentName() {
       found.assigned.append(name)
       if peek() == UInt8(ascii: "(") { noteBash("an array", at: start) }
       if bytes[index - 2] == UInt8(ascii: "+") { noteBash("`+=`", at: index - 2) }
       assignedValue()
+      pipelines.take(start..<index)
       return false
     }
-    let wasDiscarded = isDiscarded
-    isDiscarded = true
     let text = scanWord()
-    isDiscarded = wasDiscarded
     if index == start { index += 1 }
-    if let name = descriptor(text) { found.assigned.append(name) }
+    let isDescriptor = noteDescriptor(text)
+    pipelines.take(first: position.isCommand ? text : nil, start..<index, floor: floor)
     if position.isInBrackets {
-      if text == "]]" { position = Position(isCommand: false) }
+      if text == "]]" { position = Position() }
       return false
     }
+    if isDescriptor { return false }
     guard position.isCommand else {
-      noteBash(argument: text, of: position.stage.command, at: start)
+      noteBash(argument: text, of: position.command, at: start)
       argument(text, from: start, &position)
       return false
     }
     noteBash(command: text, at: start)
+    position = Position()
     switch text {
     case "!":
       if !isInCondition { found.negations.append(start) }
-    case "if", "elif", "while", "until":
-      isInCondition = true
+    case "if", "elif", "while", "until": isInCondition = true
+    case "then", "do", "else": isInCondition = false
+    case "time", "command", "builtin": break
+    case "{": openBrace()
+    case "}": closeBrace()
+    case "fi", "done":
+      command(text, from: start, &position)
       position = Position()
-    case "then", "do", "else":
-      isInCondition = false
-      position = Position()
-    case "time", "command", "builtin": position = Position()
-    case "{":
-      openBrace()
-      position = Position()
-    case "}":
-      closeBrace()
-      position = Position(isCommand: false)
-      if ["true", ":"].contains(lastCommand) { position.stage.command = lastCommand }
     case "for", "select":
       skipBlanks()
       if peek() == UInt8(ascii: "(") { return false }
       if let name = plainName(scanWord()) { found.assigned.append(name) }
-      position = Position(isCommand: false)
-    case "case": caseCommand()
-    case "esac":
-      if end == .caseItem {
-        index = start
-        return true
-      }
-      position = Position(isCommand: false)
+    case "in": position.isCommand = false
+    case "case":
+      caseCommand()
+      pipelines.take(start..<index)
+    case "esac" where end == .caseItem:
+      index = start
+      return true
     case "function":
       skipBlanks()
       if let name = scanWord() { announce(name, from: start) }
-      position = Position()
     case "[[": position = Position(isCommand: false, isInBrackets: true)
     default: command(text, from: start, &position)
     }
@@ -237,23 +220,17 @@ struct ShellScanner {
   }
 
   private mutating func command(_ text: String?, from start: Int, _ position: inout Position) {
-    position.stage.command = text
-    lastCommand = text
     guard let text else {
-      position = Position(isCommand: false, stage: position.stage)
+      position.isCommand = false
       return
     }
-    if isFollowedByParentheses {
-      announce(text, from: start)
-      position = Position()
-      return
-    }
+    if isFollowedByParentheses { return announce(text, from: start) }
     if text == "eval" || text == "source" || text == "." { found.setsAnything = true }
     if wantsCommands {
       let isOutside = enclosures == 0 && openFunctions.isEmpty && announced == nil
-      found.commands.append(.init(name: text, offset: start, isOutside: isOutside, isJudged: isJudged))
+      found.commands.append(.init(name: text, offset: start, isOutside: isOutside))
     }
-    position = Position(isCommand: false, builtin: ShellBuiltin(text), stage: position.stage)
+    position = Position(isCommand: false, builtin: ShellBuiltin(text), command: text)
   }
 
   /// An argument may name a variable that its command sets.
@@ -292,14 +269,14 @@ struct ShellScanner {
 }
 
 /// A letter or underscore: what begins the name of a shell variable.
-func isNameStart(_ byte: UInt8) -> Bool { byte < 0x80 && isWordStart(byte) }
+package func isNameStart(_ byte: UInt8) -> Bool { byte < 0x80 && isWordStart(byte) }
 
 /// Functions, `case`, and other constructs that are recognized by the character after a word.
 extension ShellScanner {
   /// Scans the commands of a substitution or function body; see `enclosures`.
-  private mutating func enclosedCommands(until end: End) {
+  private mutating func enclosedCommands(until end: End, isCode: Bool = true) {
     enclosures += 1
-    commands(until: end)
+    commands(until: end, isCode: isCode)
     enclosures -= 1
   }
 
@@ -337,12 +314,18 @@ extension ShellScanner {
     braces -= 1
   }
 
-  /// The name in `{name}>file`, which the shell sets to the number of a descriptor.
-  func descriptor(_ text: String?) -> String? {
-    guard let text, text.utf8.first == UInt8(ascii: "{"), text.utf8.count > 2,
-      let sign = peek(), sign == UInt8(ascii: "<") || sign == UInt8(ascii: ">")
-    else { return nil }
-    return plainName(String(text.dropFirst().dropLast()))
+  /// Whether the word begins a redirection: the number in `2>file`, or the name in `{name}>file`, which the
+  /// shell sets to a number.
+  mutating func noteDescriptor(_ text: String?) -> Bool {
+    guard let text, peek() == UInt8(ascii: "<") || peek() == UInt8(ascii: ">") else { return false }
+    if let number = UInt8(text) {
+      found.descriptors.insert(Int(number))
+    } else if text.hasPrefix("{"), let name = plainName(String(text.dropFirst().dropLast())) {
+      found.assigned.append(name)
+    } else {
+      return false
+    }
+    return true
   }
 
   /// `case WORD in a|b) … ;; esac`: a `|` in a pattern is not a pipeline.
@@ -361,8 +344,11 @@ extension ShellScanner {
       let start = index
       if peek() == UInt8(ascii: "(") { index += 1 }
       if scanWord() == "esac" { return }
-      while let byte = peek(), byte != UInt8(ascii: ")") {
+      var groups = 0
+      while let byte = peek(), byte != UInt8(ascii: ")") || groups > 0 {
         let before = index
+        // Bash has patterns such as `@(a|b)`.
+        groups += byte == UInt8(ascii: "(") ? 1 : byte == UInt8(ascii: ")") ? -1 : 0
         if byte == 0x0A { index += 1 } else { _ = scanWord() }
         if index == before { index += 1 }
       }
@@ -532,10 +518,30 @@ extension ShellScanner {
 
   private mutating func backticks() {
     index += 1
-    let outer = isInBackticks
+    let (outer, start, known) = (isInBackticks, index, pipelines.found.count)
     isInBackticks = true
     enclosedCommands(until: .backtick)
     isInBackticks = outer
+    guard pipelines.found.count > known, bytes[start..<index].contains(UInt8(ascii: "\\"))
+    else { return }
+    // The shell removes some backslashes before it parses this code, so a `|` may not be what it seems.
+    var parsed = ShellScanner(Self.unescaped(bytes[start..<index - 1]))
+    // Each level scans its code twice, so only a few may follow.
+    parsed.depth = max(depth + 1, Self.depthLimit - 4)
+    parsed.run()
+    let seen = pipelines.found[known...].flatMap(\.stages).map { Self.unescaped(bytes[$0]) }
+    if seen == parsed.pipelines.found.flatMap(\.stages).map({ Array(parsed.bytes[$0]) }) { return }
+    found.obscurePipelines.append(pipelines.found[known].range.lowerBound)
+    pipelines.found.removeSubrange(known...)
+  }
+
+  private static func unescaped(_ code: ArraySlice<UInt8>) -> [UInt8] {
+    var (rest, result) = (code, [UInt8]())
+    while let byte = rest.popFirst() {
+      let isEscape = byte == UInt8(ascii: "\\") && rest.first.map(#"\`"$"#.utf8.contains) == true
+      result.append(isEscape ? rest.removeFirst() : byte)
+    }
+    return result
   }
 
   // MARK: - Expansions

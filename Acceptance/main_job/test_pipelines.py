@@ -1,0 +1,118 @@
+"""A command that fails before a `|` fails its pipeline, unless its reader had already finished."""
+
+import pytest
+
+FAILS = None
+EVERY_SHELL = [
+    ("cat missing | gzip > out", FAILS),
+    ("sh -c 'echo half; exit 3' | gzip > out", FAILS),
+    ("sh -c 'seq 99999; kill -9 $$' | gzip > out", FAILS),
+    ("seq 9 | sh -c 'cat; exit 1' | cat > out", FAILS),
+    ("gunzip -c missing | cat", FAILS),
+    ('x=$(ls missing | tail -n 1); echo "$x"', FAILS),
+    ('x=$(ls missing | head -n 1); echo "$x"', FAILS),
+    ("df /missing | awk 'NR == 2 { exit $4 < 1 }'", FAILS),
+    ("cat missing | sha256sum | cut -c1-16", FAILS),
+    ("f() { false; echo on; }; f | cat", FAILS),
+    ("for f in big missing; do cat $f; done | wc -l", FAILS),
+    ("seq 3 | head -n 1 > out; cat missing | gzip > out", FAILS),
+    ("cat big | grep -q absent", FAILS),
+    ("cat big | sh -c 'exit 4'", FAILS),
+    ("cat big | head -n 1", "1"),
+    ("cat big | grep -qx 5; echo ok", "ok"),
+    ("if cat big | grep -qx 5; then echo yes; else echo no; fi", "yes"),
+    ("if python3 -c 'for i in range(10**6): print(i)' | grep -qx 5; then echo yes; fi", "yes"),
+    ('if curl -s "file://$PWD/big" | grep -qx 5; then echo yes; fi', "yes"),
+    ("x=$(cat big); if printf '%s\\n' \"$x\" | grep -qx 5; then echo yes; fi", "yes"),
+    ("tr -dc a-z < /dev/urandom | head -c 32 | wc -c", "32"),
+    ("yes | head -n 1", "y"),
+    ("sort -rn big | cut -f1 | head -n 1", "200000"),
+    ("while :; do echo 1; done | head -n 1", "1"),
+    ("sh -c 'echo a; sleep 0.2; echo b' | awk '{ print; exit }'", "a"),
+    ('echo "$(grep absent big | wc -l)"', "0"),
+    ("cat missing | cat || true; echo ok", "ok"),
+    ("{ cat missing || true; } | cat; echo ok", "ok"),
+    # Whatever surrounds a pipeline keeps its meaning.
+    ("sh -c 'exit 3' | sh -c 'cat; exit 4' || echo $?", "3"),
+    ("false || echo $? | cat", "1"),
+    ("! false | cat; ! true | cat; echo $?", "1"),
+    ("if { false; echo on; } | grep on; then :; fi", "on"),
+    ("cat <<END |\na | $(echo b | tr b c)\nEND\n  # Why.\n  tr a x", "x | c"),
+    ("case b in a|b) echo a | tr a b ;; esac | tr b c", "c"),
+    ("if false; then :; else false; fi | cat", FAILS),
+    ("set -- a; for x do false | cat; done", FAILS),
+    ("{ echo a | { cat; } } 2> /dev/null", "a"),
+    ("x=`false | cat`", FAILS),
+    ('IFS=1; echo "`echo a | tr a b`"', "b"),
+    ("exec 7> seven 6> six; echo a | cat >&7; echo b >&6 | cat; cat seven six", "a\nb"),
+    ("{ trap 'echo bye' EXIT; false; } | cat > out", FAILS),
+    ("{ cat missing | cat; } < big > out", FAILS),
+    ("set +e; { false; echo on; } | cat", "on"),
+    ("false | cat & wait $!", FAILS),
+    ("echo a | sleep 600 & kill $!; wait; echo ended", "ended"),
+    ("f() (set -x; echo a | cat); f 2>&1 | grep -c '^+'", "2"),
+]
+BASH = [
+    ("n=$LINENO; true |\n  cat\necho $((LINENO - n)) | cat", "2"),
+    ("set -o pipefail; cat big | head -n 1", "1"),
+    ("set -E; trap 'echo failed' ERR; cat big | head -n 1", "1"),
+    ('set +e; (exit 3) | cat; echo "${PIPESTATUS[@]}" | cat', "3 0"),
+    ("set +o pipefail; false | cat; echo ok", "ok"),
+    ("f() { set +o pipefail; }; false | cat", FAILS),
+    ('shopt -s lastpipe; echo a | read -r x; echo "$x"', "a"),
+    ("shopt -s extglob\ncase b.x in @(a|b).x|c) echo @(big|no) | cat ;; esac", "big"),
+    ("if [[ a =~ (a|b) ]] then cat missing |& cat; fi", FAILS),
+    ('f() { false | cat; }; export -f f; bash -c "f || echo failed"', "failed"),
+    ("TIMEFORMAT=timed; time -p true | cat; { time echo a | cat > out; } 2>&1", "timed"),
+    ("sleep 600 & jobs -p | wc -l; kill $!", "1"),
+]
+
+
+@pytest.mark.parametrize(
+    ("line", "cases"),
+    [
+        ("", EVERY_SHELL),
+        ("#!/bin/dash -eu", EVERY_SHELL),
+        ("#!/usr/bin/env busybox ash -eu", EVERY_SHELL),
+        ("#!/bin/bash -eu", EVERY_SHELL + BASH),
+    ],
+    ids=["default", "dash", "busybox", "bash"],
+)
+def test_every_pipeline_comes_out_right(desk, line, cases):
+    (desk.runbooks / "big").write_text("".join(f"{n}\n" for n in range(1, 200_001)))
+    steps = [
+        f"step s{n} {{ run ```\n{line}\nexec > printed{n}\n{code}\n: > passed{n}\n```\n".replace(
+            "```\n\n", "```\n"
+        )
+        + 'no rollback "a test" on failure continue }'
+        for n, (code, _) in enumerate(cases)
+    ]
+    desk.write("work", "\n".join(steps))
+    desk.run(status=1)
+
+    def result(n):
+        passed = (desk.runbooks / f"passed{n}").exists()
+        return (desk.runbooks / f"printed{n}").read_text().strip() if passed else FAILS
+
+    assert [(code, result(n)) for n, (code, _) in enumerate(cases)] == cases
+
+
+@pytest.mark.parametrize(
+    "before",
+    [
+        'shell `dump() { false | gzip; }` step s { run `dump > out` no rollback "a test" }',
+        "step s { require `false | cat` }",
+        "step s { output size from `false | wc -c` }",
+        'step s { write "HERE/data" { content `false | cat` } }',
+        'step s { write "HERE/data" { content "" validate `false "$1" | cat` } }',
+        'step s { write "HERE/other" { content "" } apply `false | cat` }',
+        'secret key from command `{ echo half; false; } | cat` step s { check `test "$key"` }',
+    ],
+)
+def test_the_rule_holds_for_every_piece_of_code(desk, before):
+    data = desk.runbooks / "data"
+    data.write_text("rows\n")
+    drop = ' step drop { run `rm data` no rollback "a test" }'
+    desk.write("work", before.replace("HERE", str(desk.runbooks)) + drop)
+    desk.reprise("run", "work", status=65 if before.startswith("secret") else 1)
+    assert data.read_text() == "rows\n"
