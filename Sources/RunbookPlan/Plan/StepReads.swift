@@ -32,7 +32,27 @@ package struct StepReads {
     for name in table.shellTexts ?? [] where mentions(name) {
       if case .literal(.string(let text))? = table.meanings[name] { texts.append(text) }
     }
-    return names.filter { name in texts.contains { Self.reads(name, in: $0, isShell: true, true) } }
+    var read: Set<String> = []
+    // A directory may hold a whole program, and this runs for every step. So each line is split into words only once.
+    for line in texts.lazy.flatMap({ $0.utf8.split(separator: 0x0A) }) where Self.mayRead(line) {
+      for word in line.split(whereSeparator: { !isWordByte($0) }).map({ String(Substring($0)) })
+      where names.contains(word) && !read.contains(word) {
+        if Self.reads(word, in: String(Substring(line)), isShell: true, true) { read.insert(word) }
+      }
+    }
+    return read
+  }
+
+  /// Every way to read a variable has a `$`, a quote after a bracket, or an `nv` as in `env`.
+  private static func mayRead(_ line: Substring.UTF8View) -> Bool {
+    var previous: UInt8 = 0
+    return line.contains { byte in
+      defer { previous = byte }
+      switch (Unicode.Scalar(previous), Unicode.Scalar(byte)) {
+      case (_, "$"), ("[", "\""), ("[", "'"), ("n", "v"), ("N", "V"): return true
+      default: return false
+      }
+    }
   }
 
   /// Whether the step reads the name, and has no fallback of its own such as `${name:-none}`.
