@@ -6,7 +6,7 @@ corrected() { python_in_image edit-config "$1" "$locale" "$network" "$base/raft"
 # The lines that this would change, without passwords.
 config_change() {
   new=$(corrected "$1") || return
-  printf '%s\n' "$new" | diff -U 0 "$config" - | tail -n +3 | sed 's/\(password: *\).*/\1…/'
+  printf '%s\n' "$new" | { diff -U 0 "$config" - || test "$?" = 1; } | tail -n +3 | sed 's/\(password: *\).*/\1…/'
 }
 config_is_free_of() {
   wanted=$(corrected "$1") || return 2

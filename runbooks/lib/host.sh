@@ -56,7 +56,7 @@ database() {
   return 1
 }
 # The identifier of the database on disk, by which pg_control begins.
-identifier() { od -An -tu8 -N8 "$base/data/global/pg_control" 2>/dev/null | tr -d ' '; }
+identifier() { { od -An -tu8 -N8 "$base/data/global/pg_control" 2>/dev/null || :; } | tr -d ' '; }
 # Stops the container by the signal that Patroni ends PostgreSQL by. The stop signal of the image is
 # SIGINT, which Patroni 3.3.0 as process 1 ignores: docker stop alone waits, then kills both.
 stop_patroni() {
@@ -134,7 +134,7 @@ clone_fits() {
   if [ "${size:-0}" = 0 ]; then echo "taille du Leader inconnue"; return 2; fi
   needed=$((size + size / 10 + 65536))
   free=$(df -Pk "$base/data" | awk 'NR == 2 { print $4 }')
-  freed=$(du -sk "$base/data" | cut -f 1)
+  freed=$({ du -sk "$base/data" || :; } | cut -f 1)
   # Moving the data within its filesystem frees nothing.
   if [ "$(stat -Lc %d "$base/data")" = "$(stat -Lc %d "$(stash_ancestor)")" ]; then freed=0; fi
   echo "$((needed / 1024)) Mio à cloner, $(((free + freed) / 1024)) Mio disponibles"

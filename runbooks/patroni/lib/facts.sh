@@ -82,7 +82,7 @@ member_facts() {
   fi
   since=$(log_start)
   # The facts go to descriptor 3, and the complaints into the variable.
-  { said=$(service_log "$since" | inspecting examine "$(as_facts "$@")" "$since" 2>&1 >&3); } 3>&1 ||
+  { said=$({ service_log "$since" || :; } | inspecting examine "$(as_facts "$@")" "$since" 2>&1 >&3); } 3>&1 ||
     uninspected "$@" failure="$patroni_python failed: $(printf '%s\n' "${said:-no message}" | tail -n 1 | head -c 300)"
 }
 

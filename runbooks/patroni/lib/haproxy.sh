@@ -1,6 +1,6 @@
 # Prints what the HAProxy on this host, if one runs, is told about its servers, and then its statistics. Needs root.
 haproxy_lines() (
-  process=$(grep -slx haproxy /proc/[0-9]*/comm | head -n 1)
+  process=$({ grep -slx haproxy /proc/[0-9]*/comm || :; } | head -n 1)
   test -n "$process" || exit 0
   process=${process%/comm}
   lines=$(tr '\0' '\n' <"$process/cmdline" | sed -n '/^-f$/{n;p;}' | while IFS= read -r file; do
@@ -23,6 +23,6 @@ haproxy_statistics() {
   else
     set -- curl -q --silent --noproxy '*' --unix-socket "$1" telnet://haproxy
   fi
-  echo 'show stat -1 4 -1' | timeout 5 "$@" | sed 's/"[^"]*"//g' | cut -d, -f1,2,18,19,33,37,74 |
+  echo 'show stat -1 4 -1' | { timeout 5 "$@" || :; } | sed 's/"[^"]*"//g' | cut -d, -f1,2,18,19,33,37,74 |
     awk '{ text = text $0 "\n" } END { if (length(text) < 50000) printf "%s", text }'
 }

@@ -21,7 +21,7 @@ as_planned() {
 
 # address_towards HOST: the address from which this host reaches that one.
 address_towards() (
-  target=$(getent ahosts "$1" | awk 'NR == 1 { print $1 }')
+  target=$({ getent ahosts "$1" || :; } | awk 'NR == 1 { print $1 }')
   ip -o route get "${target:-$1}" | sed -n 's/.* src \([^ ]*\).*/\1/p' | grep . ||
     { echo "this host's address is unknown: give --input member_address" >&2; exit 1; }
 )
