@@ -13,9 +13,10 @@ def project(desk):
         "host_vars/web-2.yml": "hands_off: always\n",
         "ansible.cfg": "[defaults]\nvault_password_file = password\n",
         "password": "sesame\n",
+        "playbooks/host_vars/web-1.yml": "hands_off: always\n",
     }
     for name, text in files.items():
-        (root / name).parent.mkdir(exist_ok=True)
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text(text)
     encrypt = ["ansible-vault", "encrypt", "host_vars/web-2.yml"]
     subprocess.run(encrypt, cwd=root, input="", capture_output=True, text=True, check=True)
@@ -27,7 +28,7 @@ def project(desk):
     return root
 
 
-@pytest.mark.parametrize("start", [".", "runbooks", "inventory", "/"])
+@pytest.mark.parametrize("start", [".", "runbooks", "inventory", "playbooks", "/"])
 def test_its_variables_and_its_vault_are_found(desk, project, start):
     desk.directory = project / start
     listed = desk.reprise("hosts", str(project / "runbooks/work.runbook"))

@@ -5,30 +5,38 @@ import RunbookSystem
 /// Finds the configuration and the variables that Ansible would only see from the root of its project.
 struct AnsibleProject {
   private static let mostLevels: Int = 32
-  /// The current directory, the inventory's, and those above each, nearest first.
+  /// The directories above the inventory, nearest first. None if the current directory is the root of a project.
   private let directories: [String]
+  /// The directory whose variables Ansible reads with the inventory in any case.
+  private let own: String
 
   init(inventory: String) {
-    directories = [".", Path.directory(of: Path.whole(inventory))].flatMap { start in
-      sequence(first: Path.absolute(start)) { $0 == "/" ? nil : Path.absolute($0 + "/..") }
-        .prefix(Self.mostLevels).prefix(while: Self.isTrusted)
-    }
+    let above: String = Path.absolute(Path.directory(of: Path.whole(inventory)))
+    own = TextFile.isFile(inventory) ? above : Path.absolute(inventory)
+    let all: [String] = sequence(first: above) { $0 == "/" ? nil : Path.absolute($0 + "/..") }
+      .prefix(Self.mostLevels).prefix(while: Self.isTrusted)
+    directories = TextFile.exists("ansible.cfg") ? [] : all
   }
 
   /// Assignments for Ansible's environment.
   var settings: [String] {
-    guard Terminal.environment("ANSIBLE_CONFIG") == nil, let root = nearest(with: ["ansible.cfg"])
+    guard Terminal.environment("ANSIBLE_CONFIG") == nil, let root = configured
     else { return [] }
     return ["ANSIBLE_CONFIG=" + Path.join(root, "ansible.cfg")]
   }
 
   /// Options for `ansible-inventory`.
   var options: [String] {
-    nearest(with: ["ansible.cfg", "group_vars", "host_vars"]).map { ["--playbook-dir", $0] } ?? []
+    let root: String? =
+      configured
+      ?? directories.first {
+        $0 != own && !Set(TextFile.names(in: $0)).isDisjoint(with: ["group_vars", "host_vars"])
+      }
+    return root.map { ["--playbook-dir", $0] } ?? []
   }
 
-  private func nearest(with names: [String]) -> String? {
-    directories.first { directory in names.contains { TextFile.exists(Path.join(directory, $0)) } }
+  private var configured: String? {
+    directories.first { TextFile.exists(Path.join($0, "ansible.cfg")) }
   }
 
   /// A configuration can run code. So, as Ansible does, the search avoids a directory to which everybody can write.
