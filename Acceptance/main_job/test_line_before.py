@@ -26,6 +26,8 @@ def prepare(desk, text, options):
             'matching " app " before "^host"',
             RULE + LOCAL + REJECT,
         ),
+        (REJECT + RULE, f'before "reject" line "{REJECT.strip()}"', RULE + REJECT),
+        (REJECT, 'before "^host" line "host b" before "^host"', RULE + "host b\n" + REJECT),
         (REJECT + "host app md5\n", 'matching " app " before "^host"', RULE + REJECT),
     ],
 )

@@ -45,3 +45,12 @@ def test_a_setting_takes_effect_once_and_is_undone(desk, before, end, edit, want
     file.write_text(edited)
     desk.run()
     assert file.read_text() == edited
+
+
+def test_a_setting_of_a_block_is_not_made_global(desk):
+    file = desk.runbooks / "sshd_config"
+    old = "Match Group uploads\nForceCommand internal-sftp\n"
+    file.write_text(old)
+    desk.write("work", f'step s {{ write "{file}" {{ line "ForceCommand internal-sftp" }} }}')
+    assert "only in a Match block" in desk.reprise("run", "work", status=1)
+    assert file.read_text() == old

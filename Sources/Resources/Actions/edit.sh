@@ -34,6 +34,7 @@ reprise_edit() {
     8) echo "$_path has the key in another spelling, which may be the same key: use that spelling, or \`matching\`" ;;
     9) echo "the key in $_path is indented below an empty value, and may be part of that: use \`matching\`" ;;
     10) echo "no line of $_path matches the pattern of \`before\`" ;;
+    11) echo "$_path has this setting only in a Match block: indent the line to edit it there, or move it above the blocks" ;;
     *) echo "$_path can't be read, or a pattern for it is invalid" ;;
   esac >&2
   exit 65
@@ -68,6 +69,7 @@ reprise_match() {
 #   nested[n]     the line n is indented below a key without a value
 #   added[n]      the new lines after the line n. They begin with an empty one if n ends with a backslash
 #   placeBefore   like placeGlobal: the line to replace, or -1 once it has added the line and removed it from further down
+#   placed[n]     the line n is set by an edit with `before`. It is no anchor, or two such lines would keep changing places
 #   mayBeKey      whether a line that is indented below the line `first` could also be a key or a flag of its own
 #   isOpenValue   whether the value that starts in the line `first` lacks a closing bracket or quote before the line n
 #   dropRest      removes the lines that continue the line n, but for those that an edit sets
@@ -109,8 +111,8 @@ reprise_apply_edits() {
       quote = index(name "\"", "\"")
       return dialect == "mysql" || dialect == "caseless" ? tolower(substr(name, 1, quote)) substr(name, quote + 1) : name
     }
-    function covers(e, n) {
-      if (e in global) return n < firstMatch
+    function covers(e, n) { return (e in global) ? n < firstMatch : isInSection(e, n) }
+    function isInSection(e, n) {
       return section[e] == "" || folded(within[n]) == folded(section[e]) && !(n in header)
     }
     function keyword(text) { sub(/^[ \t]+/, "", text); sub(/[ \t=].*/, "", text); return tolower(text) }
@@ -128,17 +130,21 @@ reprise_apply_edits() {
       for (n = 1; n < firstMatch; n++) if (keyword(text[n]) == keyword(line[e])) return n in taken || n in wanted && text[n] != line[e] ? 0 : n
       return 0
     }
+    function requireNotInBlock(e, n) {
+      for (n = firstMatch + 1; n <= count; n++) if (!isBare(n) && (text[n] == line[e] || (e, n) in matches)) exit 11
+    }
     function placeGlobal(e, n, first) {
       first = rival(e)
       if (first && fits(e, first)) return first
       if (n && (!first || n < first)) return n
+      if (!n && !first) requireNotInBlock(e)
       if (n && !isBare(n)) gone[n] = e
       n = first ? first - 1 : lastGlobal
       if (!(("", line[e]) in done)) added[n] = added[n] line[e] eol
       return -1
     }
     function placeBefore(e, anchor, n) {
-      for (anchor = 1; anchor <= count && !((-e, anchor) in matches && covers(e, anchor) && !fits(e, anchor) && !(anchor in wanted)); anchor++) continue
+      for (anchor = 1; anchor <= count && !((-e, anchor) in matches && isInSection(e, anchor) && !fits(e, anchor) && !(anchor in placed)); anchor++) continue
       for (n = anchor - 1; n > 0 && !fits(e, n); n--) continue
       if (n) return n
       if (anchor > count) exit 10
@@ -275,7 +281,7 @@ reprise_apply_edits() {
       }
       load()
       if (dialect == "sshd") findGlobals()
-      for (e = 1; e <= edits; e++) for (n = 1; n <= count && verb[e] == "set"; n++) if (covers(e, n) && text[n] == line[e]) wanted[n] = 1
+      for (e = 1; e <= edits; e++) for (n = 1; n <= count && verb[e] == "set"; n++) if (covers(e, n) && text[n] == line[e]) { wanted[n] = 1; if (e in anchored) placed[n] = 1 }
       for (e = 1; e <= edits; e++) if (verb[e] == "set") { set(e); done[section[e], line[e]] = 1 }
       for (e = 1; e <= edits; e++) for (n = 1; n <= count && verb[e] == "remove"; n++) if (!(n in wanted) && fits(e, n)) { requireOwnKey(e, n); gone[n] = e }
       for (n = 1; n <= count; n++) {
