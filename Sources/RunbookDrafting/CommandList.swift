@@ -20,8 +20,7 @@ struct CommandList {
   /// - Parameter shell: the name of the shell that printed the list, if known.
   init(_ file: SourceFile, shell: String?) throws(CommandError) {
     guard file.bytes.count <= Limits.draftHistoryBytes else { throw Self.tooMany }
-    let saved = SourceFile(name: file.name, bytes: HistoryFormat.unmetafied(file.bytes) ?? file.bytes)
-    let lines = try saved.decoded().bytes
+    let lines = SavedText.normalized(HistoryFormat.unmetafied(file.bytes) ?? file.bytes)
       .split(separator: 0x0A, omittingEmptySubsequences: false)
       .map { String(decoding: $0, as: UTF8.self) }
     format = HistoryFormat(of: Array(lines.drop { Self.trimmed($0).isEmpty }), fileName: file.name)

@@ -12,7 +12,13 @@ package enum InputReaders {
 
   /// Whether the script sends output to a file that it empties first. Any program may compute that output from its input.
   package static func mayEmptyFile(_ script: String) -> Bool {
-    script.contains(
+    // A quoted `>` is text, as in awk, unless another shell gets it.
+    let code: QuotedCode = QuotedCode(script)
+    let hasInnerShell: Bool = script.contains(/\s-\w*c\s|\b(?:eval|ssh)\s/)
+    let bare: [UInt8] = zip(code.bytes, code.quoting).map {
+      $1 == .none || hasInnerShell ? $0 : UInt8(ascii: "_")
+    }
+    return String(decoding: bare, as: UTF8.self).contains(
       /(?:^|[^2>])>\|?\s*+(?!\/dev\/)[^&>(]|\bsponge\s|\bsort\b[^;&|]*\s(?:-\w*o|--output)/)
   }
 

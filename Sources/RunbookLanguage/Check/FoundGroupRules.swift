@@ -6,7 +6,7 @@ struct FoundGroupRules {
   private let loader: FileLoader
   /// For each group that outputs select: the group that it selects from, and the rest of its statement.
   private var found: [GroupID: (pool: GroupID, selection: String)] = [:]
-  /// The steps in a `rolling` after which that block changes another group.
+  /// The guards and drains in a `rolling` after which that block changes another group.
   private var beforeChanges: Set<StepPath> = []
 
   init(_ plan: Plan, _ loader: FileLoader) {
@@ -25,9 +25,10 @@ struct FoundGroupRules {
     var changed: [Int: Set<GroupID?>] = [:]
     for node in index.nodes.reversed() {
       guard case .step(let step) = node.kind else { continue }
+      let protects: Bool = step.isUndoneAtEnd == true || !step.changesHost && step.outputs.isEmpty
       for block in sequence(first: node.id, next: { index[$0].parent })
       where index[block].loop?.group != nil {
-        if changed[block]?.contains(where: { $0 != step.group }) == true {
+        if protects, changed[block]?.contains(where: { $0 != step.group }) == true {
           beforeChanges.insert(step.path)
         }
         if step.changesHost { changed[block, default: []].insert(step.group) }

@@ -134,6 +134,15 @@ extension RunbookModel.Step {
     (isInRolling ? "batch_leader" : "leader") + "\(finder ?? 0)"
   }
 
+  /// A drain or guard has to say that it is meant for some batches only.
+  private var protects: Bool {
+    switch work {
+    case .action(let undo, _, _): undo == .atEnd
+    case .output: false
+    case .question: true
+    }
+  }
+
   fileprivate var header: String {
     let hosts =
       switch place {
@@ -141,6 +150,7 @@ extension RunbookModel.Step {
       case .all(nil): " on db"
       case .all(let zone?): " on db where zone == \"\(zone)\""
       case .head: " on head"
+      case .leader where isInRolling && protects: " on db where host in \(leaderGroup)"
       case .leader: " on \(leaderGroup)"
       }
     return "step \(name)\(hosts)\(condition?.clause ?? "")"
