@@ -48,9 +48,13 @@ EVERY_SHELL = [
     ("{ trap 'echo bye' EXIT; false; } | cat > out", FAILS),
     ("{ cat missing | cat; } < big > out", FAILS),
     ("set +e; { false; echo on; } | cat", "on"),
-    ("false | cat & wait $!", FAILS),
+    ("false | cat & wait $!  # Never kill the dump.", FAILS),
+    ("false | cat  # sh has no PIPESTATUS.", FAILS),
+    ("eval 'exec 7> seven'; echo a | cat >&7; cat seven", "a"),
+    ("echo() { printf '+%s\\n' \"$*\"; }; echo a | cat", "+a"),
+    ("true | sleep 600 & echo waiting; kill $!; wait", "waiting"),
     ("echo a | sleep 600 & kill $!; wait; echo ended", "ended"),
-    ("f() (set -x; echo a | cat); f 2>&1 | grep -c '^+'", "2"),
+    ("f() (set -x; echo a | cat); f 2>&1 | grep -c 'reprise_\\|_d=' || :", "0"),
 ]
 BASH = [
     ("n=$LINENO; true |\n  cat\necho $((LINENO - n)) | cat", "2"),
@@ -64,6 +68,8 @@ BASH = [
     ("if [[ a =~ (a|b) ]] then cat missing |& cat; fi", FAILS),
     ('f() { false | cat; }; export -f f; bash -c "f || echo failed"', "failed"),
     ("TIMEFORMAT=timed; time -p true | cat; { time echo a | cat > out; } 2>&1", "timed"),
+    ("TMOUT=0.01; { sleep 0.1; echo a; } | cat", "a"),
+    ("coproc job { echo a | tr a b > out; }; wait; cat out", "b"),
     ("sleep 600 & jobs -p | wc -l; kill $!", "1"),
 ]
 

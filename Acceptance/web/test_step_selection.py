@@ -14,7 +14,7 @@ STORED = FIXTURES / "selection"
 
 
 def act(name, header=""):
-    return f"step {name} {header} {{ run `echo {name} >>log` rollback `echo -{name} >>log` }}\n"
+    return f"step {name} {header} {{ run `echo {name} >>log` rollback `echo '-{name}' >>log` }}\n"
 
 
 WORK = f"""{act("a")} phase p {{ {act("b")} for i in ["1", "2"] {{ {act("c")} }} }}

@@ -36,7 +36,8 @@ import Testing
     "#!/bin/sh\ncase a in a) set -e ;; esac\nb", "#!/bin/bash\n[[ -e a ]]",
     "#!/usr/bin/env python3\na | b\nc[1:]",
     #"echo "${HOME:-/} ${HOME%/*} ${#HOME} $((1 + 2)) [[ <<< {a,b}""#,
-    "find . -exec rm {} + 2>&1", "docker inspect -f {{.Id}} a", "( (a); b )",
+    "find . -exec rm {} + 2>&1", "docker inspect -f {{.Id}} a",
+    "kubectl get po -o jsonpath={..name}", "( (a); b )",
   ])
   func soundCodeIsLeftAlone(_ code: String) {
     #expect(codes(running(code)) == [])

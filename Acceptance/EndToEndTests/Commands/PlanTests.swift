@@ -242,13 +242,13 @@ struct PlanTests {
       try site.shell(
         """
         mkdir marks/h1 marks/h2 marks/h3; cd marks
-        seq 20 | tee h1/f h2/f > h3/f; echo 21 >> h3/f; chmod 600 h?/f; chmod 640 h3/f
+        seq 20 | tee h1/f h2/f > h3/f; echo 21 >> h3/f; chmod 664 h?/f; chmod 644 h3/f
         """)
       try site.writeRunbook(
         "work",
         #"""
           step put on all {
-            write "$marks/$host/f" { content `seq 20 | sed 's/^10$/ten/'` mode "0640" }
+            write "$marks/$host/f" { content `seq 20 | sed 's/^10$/ten/'` mode "0644" }
           }
           step look on all { check `true` }
         """#)
@@ -268,12 +268,12 @@ struct PlanTests {
 
         """
       #expect(shown.text.contains("▶ h1 and h2: would run\n"), "\(shown.text)")
-      #expect(shown.text.contains("      mode 0640, was 0600\n" + common), "\(shown.text)")
+      #expect(shown.text.contains("      mode 0644, was 0664\n" + common), "\(shown.text)")
       #expect(shown.text.components(separatedBy: "+ten").count == 3, "\(shown.text)")
       #expect(shown.text.contains("      -21\n"), "\(shown.text)")
       #expect(shown.text.contains("unknown before `put` has run"), "\(shown.text)")
       let row = try #require(try await rows(site).first)
-      #expect(row["mode"] as? String == "0640" && row["owner"] == nil)
+      #expect(row["mode"] as? String == "0644" && row["owner"] == nil)
       #expect((row["difference"] as? String)?.hasSuffix("-10\n+ten\n 11\n 12\n 13\n") ?? false)
       // What has nothing to do keeps nothing from being known.
       #expect(try await site.reprise("run", "work").status == 0)

@@ -6,7 +6,7 @@ import Testing
 struct FileCodeTests {
   @Test(arguments: ["content", "validate", "apply"])
   func codeWithItsOwnShellHasTheRunbooksFunctions(_ clause: String) async throws {
-    func code(_ name: String) -> String { name == clause ? #"file "own.sh""# : "`greet`" }
+    func code(_ name: String) -> String { name == clause ? #"file "own.sh""# : #"`greet "$@"`"# }
     try await Workplace().expect(
       """
       shell `greet() { echo hello; echo 'hello' >> HERE/calls; }`
@@ -19,7 +19,7 @@ struct FileCodeTests {
       """,
       #"""
       for name in large larger; do printf '%s() { : %070000d; }\n' $name 0 > runbooks/$name.sh; done
-      printf '#!/bin/bash\ngreet\n' > runbooks/own.sh
+      printf '#!/bin/bash -e\ngreet "$@"\n' > runbooks/own.sh
       ends 0 run work; has conf 'hello\n'; has calls 'hello\nhello\nhello\n'
       """#)
   }

@@ -76,7 +76,7 @@ struct EditedStepTests {
       step verify { check `false` }
       """,
       #"""
-      printf '#!/bin/bash\nnames=(first); copy "${names[0]}" # it'"'"'s bash\n' > runbooks/own.sh
+      printf '#!/bin/bash -e\nnames=(first); copy "${names[0]}" # it'"'"'s bash\n' > runbooks/own.sh
       printf old > conf; printf same > other; ends 1 run work; has first new; has second new
       sed -i 's/step conf {.*/step conf { run `true` rollback `true` }/' runbooks/work.runbook
       ends 1 resume --adopt --rerun conf --yes; ends 0 rollback work; has first old; has second old

@@ -136,7 +136,7 @@ struct RestoredTests {
     try await Workplace().expect(
       """
       step question { ask go: bool "Go?" }
-      phase work when go { step a { run `true` rollback `true` } step b { run `false` rollback `true` } }
+      phase work when go { step a { run `true` rollback `true` } step b { run `false` rollback anytime `true` } }
       """,
       """
       ends 1 run work --answer go=true; sed -i 's/Go?/Go on?/' runbooks/work.runbook

@@ -30,6 +30,7 @@ extension ShellScanner {
       pipelines.setPipefail(option?.first != UInt8(ascii: "+"))
     }
     switch (command, argument) {
+    case ("shopt", "lastpipe"): found.setsLastPipe = true
     case ("[", "=="), ("test", "=="): noteBash("`==` in a test", at: offset)
     case ("echo", "-e") where bytes[..<offset].suffix(5).elementsEqual("echo ".utf8):
       noteBash("`echo -e`", at: offset)
@@ -65,6 +66,9 @@ extension ShellScanner {
       ahead[end] == UInt8(ascii: "}")
     else { return }
     let inside: String = String(decoding: ahead[..<end], as: UTF8.self)
-    if inside.contains(",") || inside.contains("..") { noteBash("brace expansion", at: index) }
+    // `{..name}`, as in a JSONPath, is no sequence.
+    if inside.contains(",") || inside.dropFirst(2).contains("..") {
+      noteBash("brace expansion", at: index)
+    }
   }
 }

@@ -19,7 +19,9 @@ package struct ShellCode: Sendable {
   var pipelines: [Pipeline] = []
   /// The starts of those that it can't.
   package var obscurePipelines: [Int] = []
-  /// The file descriptors that its redirections open.
+  /// Whether it has bash run a pipeline's last command in the main process.
+  var setsLastPipe: Bool = false
+  /// The file descriptors that its redirections name.
   var descriptors: Set<Int> = []
   /// The first construct that needs bash.
   package var bashSyntax: BashSyntax?
@@ -87,7 +89,7 @@ package struct ShellCode: Sendable {
     guard let first = words.first else { return (nil, true) }
     var program = base(first)
     if program == "env" || program == "busybox" {
-      program = words.dropFirst().first { !$0.hasPrefix("-") && !$0.contains("=") }.map(base) ?? program
+      program = words.dropFirst().first { !$0.hasPrefix("-") && !$0.contains("=") && base($0) != "busybox" }.map(base) ?? program
     }
     return (words.joined(separator: " "), shells.contains(program))
   }

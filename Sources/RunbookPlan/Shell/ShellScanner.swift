@@ -204,6 +204,10 @@ struct ShellScanner {
       if peek() == UInt8(ascii: "(") { return false }
       if let name = plainName(scanWord()) { found.assigned.append(name) }
     case "in": position.isCommand = false
+    case "coproc":
+      // Its name is written only before a compound command.
+      let name = bytes[index..<limit].prefix { $0 == 0x20 || isWordByte($0) }
+      if peek(name.count) == UInt8(ascii: "{") || peek(name.count) == UInt8(ascii: "(") { index += name.count }
     case "case":
       caseCommand()
       pipelines.take(start..<index)
@@ -395,8 +399,9 @@ extension ShellScanner {
     {
       index += 1
     }
+    let isCopy = bytes[index - 1] == UInt8(ascii: "&")
     skip { $0 == 0x20 || $0 == 0x09 }
-    _ = scanWord()
+    if let number = scanWord().flatMap({ UInt8($0) }), isCopy { found.descriptors.insert(Int(number)) }
   }
 
   /// The delimiter of a here-document; its text follows at the next line.

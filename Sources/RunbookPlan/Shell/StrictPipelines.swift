@@ -16,8 +16,8 @@ package enum StrictPipelines {
       let shell = ShellCode.shell(of: "#!" + (interpreter ?? "sh")), shells.contains(shell)
     else { return text }
     let bytes: [UInt8] = Array(text.utf8)
-    let code: ShellCode = ShellCode(text)
-    let pipelines: [Pipeline] = judged(code.pipelines, in: bytes)
+    let code: ShellCode = ShellCode(text, wantsCommands: true)
+    let pipelines: [Pipeline] = judged(code, in: bytes)
     if pipelines.isEmpty { return text }
     let free: [Int] = [7, 6, 8, 5, 4, 3, 9].filter { !code.descriptors.contains($0) }
     guard free.count >= 2 else {
@@ -38,18 +38,21 @@ package enum StrictPipelines {
   }
 
   /// Leaves out the pipelines whose processes the code itself looks at, since the judge would stand in the way.
-  private static func judged(_ pipelines: [Pipeline], in bytes: [UInt8]) -> [Pipeline] {
-    func has(_ word: String) -> Bool { bytes.firstRange(of: word.utf8) != nil }
-    if pipelines.isEmpty || has("lastpipe") { return [] }
-    // Only `wait` sees the status of a background job, and `kill $!` must reach its last command.
-    let judgesJobs: Bool =
-      pipelines.contains(where: \.isInBackground) && has("wait") && !has("kill")
-    let ends: [Int] = pipelines.map(\.range.upperBound).sorted()
-    let reads: [Int] = bytes.ranges(of: "PIPESTATUS".utf8).map(\.lowerBound)
+  private static func judged(_ code: ShellCode, in bytes: [UInt8]) -> [Pipeline] {
+    if code.pipelines.isEmpty || code.setsLastPipe { return [] }
+    // Only `wait` sees the status of a background job. `kill $!`, often in a trap, must reach the job's last command.
+    let lastWait: Int = code.commands.last { $0.name == "wait" }?.offset ?? -1
+    let killsJobs: Bool = bytes.ranges(of: "kill ".utf8).contains { word in
+      bytes[word.upperBound...].prefix(80).prefix { $0 != 0x0A }.contains(where: "$%".utf8.contains)
+    }
+    let ends: [Int] = code.pipelines.map(\.range.upperBound).sorted()
+    let reads: [Int] = ["$PIPESTATUS", "${PIPESTATUS", "PIPESTATUS["]
+      .flatMap { bytes.ranges(of: $0.utf8) }.map(\.lowerBound)
     let inspected: Set<Int> = Set(reads.compactMap { read in ends.last { $0 <= read } })
-    return pipelines.filter {
-      (judgesJobs || !$0.isInBackground) && $0.stages.count <= mostStages
-        && !inspected.contains($0.range.upperBound) && !reads.contains(where: $0.range.contains)
+    return code.pipelines.filter {
+      (!$0.isInBackground || $0.range.upperBound < lastWait && !killsJobs)
+        && $0.stages.count <= mostStages && !inspected.contains($0.range.upperBound)
+        && !reads.contains(where: $0.range.contains)
         && !bytes[$0.stages[0]].prefix { $0 > 0x20 }.elementsEqual("jobs".utf8)
     }
   }
@@ -74,7 +77,8 @@ package enum StrictPipelines {
           Insertion(
             offset: stage.lowerBound, text: (position == 0 ? Self.start : "") + Self.opening),
           Insertion(
-            offset: stage.upperBound, text: report(position) + (position == last ? judge(last) : "")
+            offset: stage.upperBound,
+            text: report(position, isLast: position == last) + (position == last ? judge(last) : "")
           ),
         ]
       }
@@ -89,14 +93,19 @@ package enum StrictPipelines {
     private static let opening: String =
       " { ( { case $reprise_e in(*e*)set -e;;esac;[ $reprise_s = 0 ]||(exit $reprise_s)&&:;} 2>/dev/null;"
 
-    private func report(_ position: Int) -> String {
-      " ) \(output)>&- \(reports)>&-;{ echo \(1 << position) $? >&\(reports);} 2>/dev/null;}"
+    /// A writer such as `diff` may print its answer and fail before its reader has even started. So a failure is held back
+    /// for a moment, in which a reader that needs no more input can finish. No shell can see whether it is waiting.
+    private func report(_ position: Int, isLast: Bool) -> String {
+      " ) \(output)>&- \(reports)>&-;{ reprise_s=$?;"
+        + (isLast ? "" : "case $reprise_s in(0|141);;(*)command sleep 0.05;;esac;")
+        + "command echo \(1 << position) $reprise_s >&\(reports);} 2>/dev/null;}"
     }
 
-    /// Exits with the status of the first failure whose reader was still there.
+    /// Exits with the status of the first failure whose reader was still there. A `read` that has met bash's `TMOUT` is repeated.
     private func judge(_ last: Int) -> String {
       " >&\(output);} \(reports)>&1|(_d=0 _s=0;until [ $_d = \((2 << last) - 1) ];"
-        + "do IFS=' ' read _k _r||exit 137;_s=$((_s||_d&_k*2?_s:_r)) _d=$((_d|_k));done;exit $_s) 2>/dev/null;} "
+        + "do IFS=' ' command read _k _r||{ [ $? -gt 128 ]&&continue;exit 137;};"
+        + "_s=$((_s||_d&_k*2?_s:_r)) _d=$((_d|_k));done;exit $_s) 2>/dev/null;} "
         + "\(output)>&1;} "
     }
   }
