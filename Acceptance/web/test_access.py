@@ -220,6 +220,10 @@ class Access(ServedTest):
                         self.assertIsNone(response.headers["Access-Control-Allow-Origin"])
                         if status >= 400 and path.startswith("/api/"):
                             self.assertEqual(set(json.load(response)), {"error", "message"})
+                        elif status == 201:
+                            # The next start would collide with an action that is still running.
+                            writer = place.client(secrets[CALLERS.index("writer")])
+                            writer.wait(json.load(response), lambda run: run["questions"])
                         elif caller == "own runs" and statuses == LIST:
                             self.assertNotRegex(response.read().decode(), f"\\b{run}\\b|nightly")
                         elif caller in ("limited", "other environment") and statuses == LIST:

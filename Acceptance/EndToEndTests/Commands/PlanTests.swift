@@ -292,17 +292,23 @@ struct PlanTests {
         { printf %s '\(secret)' | base64; seq 9; } > marks/h1/wrapped
         echo '-----BEGIN PRIVATE KEY-----' > runbooks/key; echo MIIabc >> runbooks/key
         """)
-      try site.writeRunbook(
-        "work",
-        #"""
-          secret word from env "WORD"
-          step put on all { write "$marks/$host/f" { content `printf 'a\nkey=%s\nc\n' "$word"` } }
-        """#)
+      func write(_ mode: String) throws {
+        try site.writeRunbook(
+          "work",
+          #"""
+            secret word from env "WORD"
+            step put on all { write "$marks/$host/f" { content `printf 'a\nkey=%s\nc\n' "$word"` \#(mode) } }
+          """#)
+      }
+      try write("")
+      let closed = try #require(try await rows(site, ["WORD": "n3w-value"]).first)
+      #expect(closed["mode"] as? String == "0640")
+      #expect((closed["difference"] as? String)?.contains("+***\n+***\n") == true, "\(closed)")
+      try write(#"mode "0644""#)
       let row = try #require(try await rows(site, ["WORD": "n3w-value"]).first)
       #expect(
         row["difference"] as? String
           == "@@ -1 +1 @@\n a\n-***\n-***\n+key=*********\n+c\n", "\(row)")
-      #expect(row["mode"] as? String == "0640")
       let missing = try await rows(site)
       #expect(missing.first?["verdict"] as? String == "unknown", "\(missing)")
       // Lines of base64 that did not change belong to a secret, too.
@@ -311,7 +317,7 @@ struct PlanTests {
         #"""
           secret word from env "WORD"
           step put on all {
-            write "$marks/$host/wrapped" { content `printf %s "$word" | base64; echo 0; seq 9` }
+            write "$marks/$host/wrapped" { content `printf %s "$word" | base64; echo 0; seq 9` mode "0644" }
           }
           step key on all { upload "key" to "$marks/$host/key" }
         """#)
