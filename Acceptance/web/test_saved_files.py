@@ -116,7 +116,6 @@ class SavedFiles(ServedTest):
             "v=1\nv=2",
             'v: "{{ x }}"',
             "v:\n  items: 1",
-            "v: |\n  a",
             "v: 'a",
             "v: null",
             "v: a\n  items: b",

@@ -7,7 +7,6 @@ import RunbookLanguage
 package struct InputFile {
   private struct Line {
     let number: Int
-    let indentation: Int
     let text: String
   }
 
@@ -22,10 +21,15 @@ package struct InputFile {
     else {
       throw problem("it is not text, or is larger than \(Limits.inputFileBytes >> 20) MiB")
     }
+    let lines: [Line] = zip(1..., text.pieces(between: "\n"))
+      .map { Line(number: $0, text: SavedText.trimmed($1)) }
+      .filter { !$0.text.isEmpty && !$0.text.hasPrefix("#") }
     if SavedText.trimmed(text).hasPrefix("{") {
       try read(json: bytes)
+    } else if isYAML(lines) {
+      try read(yaml: text)
     } else {
-      try read(lines: text.pieces(between: "\n"))
+      try read(lines: lines)
     }
     // A failed `<(command)` must not start a run with the defaults.
     if written.isEmpty { throw problem("it has no inputs") }
@@ -62,44 +66,41 @@ package struct InputFile {
     }
   }
 
-  private mutating func read(lines: [String]) throws(CommandError) {
-    let all: [Line] = zip(1..., lines).map {
-      Line(
-        number: $0, indentation: $1.prefix(while: \.isWhitespace).count, text: SavedText.trimmed($1)
-      )
+  /// The first line tells, since a pipe has no extension.
+  private func isYAML(_ lines: [Line]) -> Bool {
+    lines.first?.text.contains(/^(?:---|%YAML|["']?[-.\w]+["']?[ \t]*:)/) ?? false
+  }
+
+  private mutating func read(yaml text: String) throws(CommandError) {
+    // Text that was copied from a page has no-break spaces, which YAML does not take for spaces. Nor does it allow a tab
+    // on an empty line or before a comment.
+    let plain: String = text.replacing(/(?m)^\h*(?:-|\w+:)?\h*/) {
+      $0.0.replacing("\u{A0}", with: " ")
     }
-    var rest: ArraySlice<Line> = all.filter {
-      !$0.text.isEmpty && !$0.text.hasPrefix("#") && $0.text != "---" && $0.text != "..."
-    }[...]
+    .replacing(/(?m)^\t\h*(?=#|$)/, with: "")
+    let entries: [FlatYAML.Entry]
+    do {
+      entries = try FlatYAML(Array(plain.utf8)).entries
+    } catch {
+      throw problem(error.reason)
+    }
+    for entry in entries {
+      try set(entry.name, in: entry.line) { () throws(WrittenValue.Refusal) in
+        try WrittenValue(entry.value)
+      }
+    }
+  }
+
+  private mutating func read(lines: [Line]) throws(CommandError) {
+    var rest: ArraySlice<Line> = lines[...]
     let names: Set<String> = Set(rest.compactMap { assignment(in: $0.text)?.name.lowercased() })
-    var indentations: Set<Int> = []
     while let line = rest.popFirst() {
       guard let (name, syntax, start) = assignment(in: line.text) else {
         throw problem("line \(line.number) " + Self.flaw(of: line.text))
       }
-      // YAML would read this line as the rest of the value before it.
-      if let outer = indentations.first, line.indentation > outer {
-        throw problem("line \(line.number) is nested")
-      }
-      if syntax == .yaml { indentations.insert(line.indentation) }
-      if indentations.count > 1 { throw problem("line \(line.number) is nested") }
-      guard syntax == .yaml, start.isEmpty, let next = rest.first else {
-        let text: String = syntax == .dotenv ? start : Self.continued(start, by: &rest)
-        try set(name, in: line.number) { () throws(WrittenValue.Refusal) in
-          try WrittenValue(text, syntax, names: names)
-        }
-        continue
-      }
-      let items: [String] = rest.prefix {
-        $0.text.hasPrefix("- ") && $0.indentation == next.indentation
-      }
-      .map { SavedText.trimmed(String($0.text.dropFirst(2))) }
-      rest.removeFirst(items.count)
-      if items.isEmpty, next.indentation > line.indentation {
-        throw problem("line \(next.number) is nested")
-      }
+      let text: String = syntax == .dotenv ? start : Self.continued(start, by: &rest)
       try set(name, in: line.number) { () throws(WrittenValue.Refusal) in
-        try items.isEmpty ? WrittenValue("", .yaml, names: names) : WrittenValue(items: items)
+        try WrittenValue(text, syntax, names: names)
       }
     }
   }
@@ -109,15 +110,13 @@ package struct InputFile {
     name: String, syntax: WrittenValue.Syntax, value: String
   )? {
     guard
-      let match = line.prefixMatch(of: /(?:export[ \t]+)?(\w+|"\w+"|'\w+')([ \t]*)(=|:(?=[ \t]|$))/)
+      let match = line.prefixMatch(of: /(?:export[ \t]+)?(\w+|"\w+"|'\w+')([ \t]*)=/)
     else {
       return nil
     }
     let (value, file): (Substring, String) = (line[match.range.upperBound...], path.lowercased())
     let syntax: WrittenValue.Syntax =
-      if match.3 == ":" {
-        .yaml
-      } else if file.hasSuffix(".toml") {
+      if file.hasSuffix(".toml") {
         .toml
       } else {
         match.2.isEmpty || file.hasSuffix(".env") ? .dotenv : .spaced
@@ -141,8 +140,7 @@ package struct InputFile {
 
   private static func flaw(of line: String) -> String {
     if line.hasPrefix("[") { return "begins a section; inputs stand at the top level" }
-    if line.hasPrefix("- ") { return "is an item of no list, or of a nested one" }
-    if line.contains(/^\w+:\S/) { return "needs a space after its `:`" }
+    if line.contains(/^\w+:/) { return "has a `:` where the lines before it have `=`" }
     if line.contains(/^\w+[-.][-.\w]+[ \t]*[=:]/) {
       return "has `-` or `.` in its name; the names of inputs use `_`"
     }
@@ -165,6 +163,6 @@ package struct InputFile {
   private func problem(_ reason: String) -> CommandError {
     .usage(
       "--input @\(path): \(reason)",
-      help: "write a JSON object, or one `name=value` or `name: value` per line, without templates")
+      help: "write a JSON object, YAML, or one `name=value` per line, without templates")
   }
 }

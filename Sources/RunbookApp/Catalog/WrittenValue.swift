@@ -5,7 +5,7 @@ import RunbookLanguage
 /// for a `string`.
 struct WrittenValue {
   enum Syntax {
-    case yaml, toml, dotenv
+    case toml, dotenv
     /// `name = value` in a file of no known kind: as in `.env`, but a `$` is text.
     case spaced
   }
@@ -49,14 +49,9 @@ struct WrittenValue {
     text = try Self.joined(items)
   }
 
-  /// The items of a YAML list that has one on each line.
-  init(items: [String]) throws(Refusal) {
-    text = try Self.joined(items.map { (item) throws(Refusal) in try Self.scalar(item, .yaml) })
-  }
-
   /// - Parameter names: those that the file sets.
   init(_ written: String, _ syntax: Syntax, names: Set<String>) throws(Refusal) {
-    if written.hasPrefix("["), syntax == .yaml || syntax == .toml {
+    if written.hasPrefix("["), syntax == .toml {
       text = try Self.bracketed(written, syntax)
       return
     }
@@ -122,12 +117,12 @@ struct WrittenValue {
 
   private static func scalar(_ written: String, _ syntax: Syntax) throws(Refusal) -> String {
     if let quoted = written.wholeMatch(of: /("(?:[^"\\]|\\.)*+")(?:\s*#.*)?/)?.1 {
-      if syntax == .yaml || syntax == .toml,
+      if syntax == .toml,
         let text = (try? JSONReader.parse(Array(quoted.replacing("\t", with: "\\t").utf8)))?.text
       {
         return text
       }
-      if syntax == .yaml || syntax == .toml {
+      if syntax == .toml {
         throw Refusal(reason: "has an unknown escape; single quotes keep a backslash")
       }
       return String(quoted.dropFirst().dropLast().replacing(/\\([\\"$`])/) { $0.1 })
@@ -138,7 +133,7 @@ struct WrittenValue {
     if let quoted = written.wholeMatch(of: /'((?:[^']|'')*+)'(?:\s*#.*)?/)?.1,
       syntax != .toml || !quoted.contains("'")
     {
-      return String(quoted).replacing("''", with: syntax == .yaml ? "'" : "")
+      return String(quoted).replacing("''", with: "")
     }
     let comment: Range<String.Index>? = written.firstRange(of: syntax == .toml ? /#/ : /[ \t]#/)
     let bare: String = SavedText.trimmed(
@@ -149,18 +144,13 @@ struct WrittenValue {
 
   private static func flaw(ofBare text: String, _ syntax: Syntax) -> String? {
     if text.contains(/^["']/) { return "has quotes that don't enclose it on one line" }
-    if text.contains(/^[“”„‘’«].*[“”‘’»]$/) { return "has typographic quotes; use plain ones" }
+    if hasTypographicQuotes(text) { return "has typographic quotes; use plain ones" }
     if syntax == .toml, text.isEmpty { return "has no value" }
     if syntax == .toml, text.hasPrefix("{") { return "is nested" }
-    guard syntax == .yaml else { return nil }
-    if text.isEmpty || text.hasPrefix("#") || ["null", "~"].contains(text.lowercased()) {
-      return "has no value; for an empty one, write \"\""
-    }
-    if text.hasPrefix("{{") { return "is a template, and nothing is expanded" }
-    if text.contains(/^[|>]/) { return "is a block of text; write it on one line, in quotes" }
-    if text.contains(/^[&*!]/) { return "has an anchor or a tag; if it is text, put it in quotes" }
-    return text.contains(/^[\[{]|^- |: |:$/) ? "is nested; if it is text, put it in quotes" : nil
+    return nil
   }
+
+  static func hasTypographicQuotes(_ text: String) -> Bool { text.contains(/^[“”„‘’«].*[“”‘’»]$/) }
 
   /// Whether a shell would evidently put something else in the place of a `$` or of backticks.
   private static func expands(_ written: String, names: Set<String>) -> Bool {
