@@ -64,3 +64,18 @@ def test_a_private_file_is_not_copied_with_a_directory_of_code(desk):
     assert "`tools/my.cnf` is private" in desk.reprise("run", "work", status=65)
     file.chmod(0o644)
     desk.run()
+
+
+def test_a_secret_stays_masked_between_quotes(desk):
+    desk.environment["WORD"] = "left'si''de\"right"
+    code = """#!/bin/bash -ex
+sql="password '${word//\\'/\\'\\'}'"
+echo "$sql" "${word//\\"/\\"\\"}"
+python3 -c 'import os, shlex; print(shlex.quote(os.environ["word"]))'
+dash -c 'export -p' | grep word
+"""
+    step = f'step s {{ run ```\n{code}```\nno rollback "only prints" }}'
+    desk.write("work", f'secret word from env "WORD" {step}')
+    desk.run()
+    printed = "".join(desk.output().values())
+    assert "password" in printed and "left" not in printed and "right" not in printed

@@ -4,6 +4,7 @@ import RunbookCore
 ///
 /// Programs often print a value in encoded form. So the redactor masks matches in several readings of the
 /// bytes: raw, escaped (JSON, `printf %q`), URL-encoded, base64 and hexadecimal, with or without line breaks.
+/// A value with quotes is also known in its quoted forms.
 /// Each line of a multi-line value also counts as a secret. Views hide colour codes, which `grep --color` may put in the middle
 /// of a secret, so all readings are also made without them.
 package struct Redactor: Sendable {
@@ -31,8 +32,7 @@ package struct Redactor: Sendable {
     let before = values.count
     for value in new where value.count >= Limits.leastSecretBytes && values.insert(value).inserted {
       let lines = Self.lines(of: value).filter { $0 != value }
-      plain.add(value)
-      for line in lines { plain.add(line) }
+      for form in ([value] + lines).flatMap(Self.quotings) { plain.add(form) }
       // Also encode the trimmed form of a one-line value: `echo $token` drops the surrounding whitespace.
       for form in [value] + (value.dropLast().contains(10) ? [] : lines) { addEncoded(form) }
     }
@@ -41,6 +41,22 @@ package struct Redactor: Sendable {
     base64.link()
     hexadecimal.link()
   }
+
+  /// The value itself, and as it stands between the quotes of a shell, of SQL or of CSV. One may be inside another, as
+  /// when `set -x` shows a statement.
+  private static func quotings(of value: [UInt8]) -> [[UInt8]] {
+    func quotedOnce(_ text: [UInt8]) -> [[UInt8]] {
+      [text] + quotes.map { Array(text.replacing([$0.sign], with: $0.spelling.utf8)) }
+        // dash and BusyBox put a whole run of apostrophes between double quotes.
+        + [Array(String(decoding: text, as: UTF8.self).replacing(/'+/) { "'\"\($0.0)\"'" }.utf8)]
+    }
+    guard value.contains(where: { byte in quotes.contains { $0.sign == byte } }) else { return [value] }
+    return quotedOnce(value).flatMap(quotedOnce).withoutRepeats
+  }
+
+  private static let quotes: [(sign: UInt8, spelling: String)] = [
+    (0x27, #"'\''"#), (0x27, #"'"'"'"#), (0x27, "''"), (0x22, "\"\""),
+  ]
 
   private mutating func addEncoded(_ value: [UInt8]) {
     for alignment in 0..<3 {
