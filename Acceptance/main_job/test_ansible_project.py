@@ -1,5 +1,6 @@
 """An Ansible project selects the same hosts from each of its directories."""
 
+import json
 import subprocess
 
 import pytest
@@ -40,3 +41,21 @@ def test_its_variables_and_its_vault_are_found(desk, project, start):
 def test_a_closed_vault_is_named(desk, project, file, cause):
     (project / file).write_text("[defaults]\n")
     assert f"password of its vault is {cause}" in desk.reprise("hosts", "work", status=65)
+
+
+def test_the_login_comes_from_its_configuration(desk, project):
+    with (project / "ansible.cfg").open("a") as configuration:
+        configuration.write("remote_user = deploy\nremote_port = 2201\n")
+    (project / "host_vars/web-1.yml").write_text("ansible_port: 2202\n")
+    (host,) = desk.json("hosts", "work")[0]["hosts"]
+    assert (host["user"], host["port"]) == ("deploy", 2202)
+
+
+def test_an_export_keeps_unread_variables_out_of_the_run(desk):
+    variables = {"ansible_connection": "local", "zone": "east", "licence": "private-text"}
+    export = {"web": {"hosts": ["a"]}, "_meta": {"hostvars": {"a": variables}}}
+    (desk.runbooks / "hosts.json").write_text(json.dumps(export))
+    step = 'step s on web { run `echo "$host_zone"; env` no rollback "only reads" }'
+    desk.write("work", f'inventory "hosts.json" hosts web where "web" in groups {step}')
+    desk.run()
+    assert "east" in desk.output()["output"] and "private-text" not in desk.output()["output"]

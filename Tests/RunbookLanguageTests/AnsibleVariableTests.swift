@@ -44,7 +44,8 @@ import Testing
       "ansible_ssh_pass": "hidden1", "ansible_become_password": "{{ word }}", "word": "hidden2",
       "db_password": "hidden3", "url": "db://{{ db_password }}", "rack": 4
       """)
-    let host = try HostSelection(file).binding?.hosts.first
+    let body = "step s on g { check `echo $host_rack` }"
+    let host = try HostSelection(file, body: body).binding?.hosts.first
     #expect(host?.columns == ["name": "a", "groups": "db", "rack": "4"])
     let reading = try HostSelection(file, body: "step s on g { check `echo $host_word` }")
     #expect(reading.binding == nil && reading.codes == [.unusableVariable])

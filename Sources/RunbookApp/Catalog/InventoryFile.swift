@@ -80,6 +80,10 @@ struct InventoryFile {
     return nil
   }
 
+  private static let plainOutput: [String] = [
+    "ANSIBLE_NOCOLOR=true", "ANSIBLE_FORCE_COLOR=false", "LC_ALL=C.UTF-8",
+  ]
+
   /// A directory needs all of Ansible's plugins, so its log has to show that no failed script was read as a list of hosts.
   private func export(_ source: String) -> Reading {
     let plugins: [String] =
@@ -90,10 +94,10 @@ struct InventoryFile {
     let project: AnsibleProject = AnsibleProject(inventory: source)
     let extensions: [String] = hasOnlyData && !hasAnsiblesNames ? [AnsibleSource.readsINIFiles] : []
     let command: [String] =
-      plugins + extensions + project.settings + [
-        "ANSIBLE_INVENTORY_UNPARSED_FAILED=true", AnsibleSource.strictness, "ANSIBLE_NOCOLOR=true",
-        "ANSIBLE_FORCE_COLOR=false", "ANSIBLE_INVENTORY_EXPORT=false",
-        "ANSIBLE_VERBOSITY=\(verbosity)", "ANSIBLE_VERBOSE_TO_STDERR=true", "LC_ALL=C.UTF-8",
+      plugins + extensions + project.settings + Self.plainOutput + [
+        "ANSIBLE_INVENTORY_UNPARSED_FAILED=true", AnsibleSource.strictness,
+        "ANSIBLE_INVENTORY_EXPORT=false",
+        "ANSIBLE_VERBOSITY=\(verbosity)", "ANSIBLE_VERBOSE_TO_STDERR=true",
         "ansible-inventory", "-i", Path.whole(source), "--list",
       ] + project.options
     let program: Program
@@ -118,9 +122,14 @@ struct InventoryFile {
     }
     var reading = Inventory.parse(
       SourceFile(name: path, bytes: program.output), declaration: declaration, sources: sources)
-    // Ansible has decrypted any vault files, and does not say which variables came from them.
-    let variables = Set(reading.inventory?.columns ?? [])
-    reading.inventory?.privateColumns = variables.subtracting(["name", "groups"])
+    let rows: [Inventory.Row] = reading.inventory?.rows ?? []
+    guard rows.contains(where: { $0.host.route == nil }) else { return reading }
+    guard let login = AnsibleLogin(environment: project.settings + Self.plainOutput) else {
+      return failure("ran, but `ansible-config dump` failed")
+    }
+    for (index, row) in rows.enumerated() {
+      reading.inventory?.rows[index].host = login.completing(row.host)
+    }
     return reading
   }
 

@@ -62,10 +62,8 @@ enum AnsibleInventory {
       inventory.rows.append(row)
     }
     if inventory.rows.isEmpty { return (nil, [unreadable(file, "this inventory lists no hosts")]) }
-    inventory.privateColumns = columns.filter {
-      Inventory.mayHoldCredentials($0) || $0.hasPrefix("vault_")
-        || $0.hasPrefix("ansible_ssh_") && $0.hasSuffix("_args")
-    }
+    // Ansible has decrypted any vault files, and does not say which variables came from them.
+    inventory.privateColumns = columns.subtracting(["name", "groups"])
     inventory.columns = columns.sorted()
     let declared = [
       declaration.nameColumn, declaration.addressColumn, declaration.userColumn,
