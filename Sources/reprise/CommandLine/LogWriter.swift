@@ -17,12 +17,19 @@ protocol LogWriter {
   /// The action has ended: writes out an unfinished last line.
   mutating func close(_ source: LogSource)
   mutating func end()
+  /// Whether a program or file has got output with a hole that it can't see.
+  var isIncomplete: Bool { get }
+}
+
+extension LogWriter {
+  var isIncomplete: Bool { false }
 }
 
 /// Replays one task's stdout and stderr byte for byte. On a terminal, colours are dropped and other control characters
 /// are made visible.
 struct TaskLog: LogWriter {
   var chunks: ChunkJoiner = .init()
+  var isIncomplete: Bool = false
 
   mutating func write(_ bytes: [UInt8], of source: LogSource) {
     guard Terminal.isTerminal(output(source)) else { return output(source).write(bytes) }
@@ -39,6 +46,7 @@ struct TaskLog: LogWriter {
 
   mutating func skip(_ length: Int, _ reason: SkipReason, of source: LogSource) {
     close(source)
+    if length > 0, source.stream == .output, !Terminal.isTerminal(.standard) { isIncomplete = true }
     let name = source.stream == .output ? "standard output" : "standard error"
     Output.error.write("[\(reason.remark(length, of: name))]\n")
   }

@@ -62,7 +62,7 @@ struct LogsCommand: Command {
     if json { writer = JSONLog(run: summary.id) }
     try await write(summary.id, store, isWanted, to: &writer)
     writer.end()
-    return .done
+    return writer.isIncomplete ? .failed : .done
   }
 
   @MainActor private func write(
