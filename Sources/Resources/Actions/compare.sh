@@ -108,6 +108,8 @@ reprise_report_change() {
 reprise_compare_record() {
   # The oldest backups do not record the state in which the step left the file.
   [ -s "$_kept/path" ] && [ -s "$_kept/left" ] || return 0
+  # Another host may be undoing its edit of the same file.
+  if [ -e "$_kept/place" ]; then reprise_lock_store; fi
   reprise_written
   reprise_trace
   # The step's version went elsewhere, as into a stash, and would come back from there.
@@ -125,7 +127,7 @@ reprise_compare_record() {
     if [ -z "${_is_due-}" ] && [ "${_key%-*}" != "$reprise_key" ] && reprise_is_left_by_run; then continue; fi
     reprise_report_change
   done
-  if [ -n "${_is_due-}" ] && [ -n "$_later" ] && [ ! -e "$_kept/had" ]; then
+  if [ -n "${_is_due-}" ] && [ -n "$_later" ] && [ ! -e "$_kept/had" ] && [ ! -e "$_kept/edits" ]; then
     echo "$_path was created by this step, and has lines that other steps have set"
     exit 1
   fi

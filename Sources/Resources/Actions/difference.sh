@@ -159,7 +159,7 @@ reprise_foresee_place() {
   _path=$_real
   reprise_pin_target
   reprise_lacks_parents || reprise_directory
-  if [ -n "${reprise_edits-}" ] && [ ! -e "$_file" ]; then
+  if [ -n "${reprise_edits-}" ] && [ -z "${reprise_creates-}" ] && [ ! -e "$_file" ]; then
     echo "$_path does not exist" >&2
     exit 66
   fi

@@ -147,7 +147,7 @@ reprise_apply_edits() {
       for (anchor = 1; anchor <= count && !((-e, anchor) in matches && isInSection(e, anchor) && !fits(e, anchor) && !(anchor in placed)); anchor++) continue
       for (n = anchor - 1; n > 0 && !fits(e, n); n--) continue
       if (n) return n
-      if (anchor > count) exit 10
+      if (anchor > count && count) exit 10
       for (n = anchor + 1; n <= count; n++) if (fits(e, n) && !isBare(n)) gone[n] = e
       if (!((section[e], line[e]) in done)) added[anchor - 1] = added[anchor - 1] line[e] eol
       return -1

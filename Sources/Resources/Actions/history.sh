@@ -14,6 +14,7 @@
 #      had              there was a file: where was/NAME is missing, somebody has removed it
 #      left             a line for each state in which the change has left the file
 #      edits, rights    for line edits: reprise_edits, and the step's mode and owner, to repeat them on another version
+#      place            for line edits: identifies the file's directory, which other hosts may share. Missing before 2.0
 #      spare            the path of a copy of was/NAME beside the file, if only the file is on a volume
 #      inode            of the file's directory, if another user could swap that
 #      replaced…/NAME   a version that no step wrote, and that a rollback has replaced
@@ -71,21 +72,40 @@ reprise_has_changed() {
 }
 
 # Sets _history to the keys of the records of _path in _store, oldest first. If $1 is not empty, only to those after that key.
+# Another host's line edits count if they were made to this very file, as by instances on one machine.
 reprise_read_history() {
-  _history=
+  _history='' _place=''
   [ -f "$_store/$reprise_run${reprise_tag-}.log" ] || return 0
   # shellcheck disable=SC2013 # a key is one word
-  # A key appears again if its change was undone and repeated.
-  for _entry in $(_line="${host-} ${_path##*"$_newline"}" LC_ALL=C awk -v first="$1" '
-    substr($0, length($1) + 2) == ENVIRON["_line"] { keys[++count] = $1; at[$1] = count }
+  # A key appears again if its change was undone and repeated. That of another host gets a `+`.
+  for _entry in $(_host=${host-} _line=${_path##*"$_newline"} LC_ALL=C awk -v first="$1" '
+    { rest = substr($0, length($1) + 2); blank = index(rest, " ") }
+    rest == ENVIRON["_host"] " " ENVIRON["_line"] { keys[++count] = $1; at[$1] = count; next }
+    substr(rest, blank + 1) == ENVIRON["_line"] { keys[++count] = $1; at[$1] = count; mark[count] = "+" }
     END {
       if (first != "" && !(first in at)) exit
-      for (n = at[first] + 1; n <= count; n++) if (at[keys[n]] == n) print keys[n]
+      for (n = at[first] + 1; n <= count; n++) if (at[keys[n]] == n) print mark[n] keys[n]
     }' "$_store/$reprise_run${reprise_tag-}.log"); do
-    if reprise_has_line "$_store/$reprise_run${reprise_tag-}/$_entry/path" "${_path##*"$_newline"}"; then
-      _history="$_history $_entry"
+    case $_entry in +*) reprise_is_shared "$_store/$reprise_run${reprise_tag-}/${_entry#+}" || continue ;; esac
+    if reprise_has_line "$_store/$reprise_run${reprise_tag-}/${_entry#+}/path" "${_path##*"$_newline"}"; then
+      _history="$_history ${_entry#+}"
     fi
   done
+}
+
+# Sets _place to what tells _directory from one of the same name on another host: the boot, its device and its inode.
+reprise_find_place() {
+  _place=
+  read -r _place 2> /dev/null < /proc/sys/kernel/random/boot_id &&
+    _place="$_place $(stat -c '%d %i' -- "${_directory:-/}" 2> /dev/null)" || _place=unknown
+}
+
+# Whether the record $1 was made in _directory. After a reboot, only the record _kept can tell.
+reprise_is_shared() {
+  [ -s "$1/place" ] && read -r _other_place < "$1/place" && [ "$_other_place" != unknown ] || return 1
+  if reprise_has_line "$_kept/place" "$_other_place"; then return 0; fi
+  [ -n "$_place" ] || reprise_find_place
+  [ "$_place" = "$_other_place" ]
 }
 
 # Whether the latest change to _path that is still in effect is another task's.
@@ -129,6 +149,8 @@ reprise_complete_record() {
   if [ -n "${reprise_edits-}" ]; then
     printf '%s\n' "$reprise_edits" > "$_kept/edits"
     printf '%s\n' "$reprise_mode" "$reprise_owner" > "$_kept/rights"
+    reprise_find_place
+    echo "$_place" > "$_kept/place"
   fi
   reprise_record_directory "$_parent"
   printf '%s %s %s\n' "$_key" "${host-}" "${_path##*"$_newline"}" >> "${_kept%/*}.log"

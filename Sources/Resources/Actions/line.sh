@@ -2,13 +2,16 @@
 # history.sh, write.sh, plain.sh and edit.sh before it.
 #
 # In:  reprise_edit_count   the number of edits in reprise_edits
+#      reprise_creates      not empty if a missing file counts as an empty one
 
 # shellcheck disable=SC2154 # `_path`, `_file` and `reprise_…` come from the others and the engine
 
 # Sets _source to a name for the file that no other user can redirect.
 reprise_open_source() {
   if [ ! -e "$_file" ]; then
-    echo "$_path does not exist: \`line\` edits a file, \`content\` creates one" >&2
+    _source=/dev/null
+    [ -z "${reprise_creates-}" ] || return 0
+    echo "$_path does not exist: if that is expected, add \`create\` to the \`line\`" >&2
     exit 66
   fi
   reprise_regular "$_file"

@@ -72,6 +72,13 @@ reprise_set_before() {
   reprise_sync "$1"
 }
 
+# The later edits of a file that `line … create` has made begin with an empty one.
+reprise_begin_empty() {
+  reprise_inherit_nothing
+  reprise_create "./$_name" ''
+  if [ -f "../$_name" ] && [ ! -L "../$_name" ]; then reprise_copy_metadata "../$_name" "./$_name"; fi
+}
+
 # Repeats the line edits of the record $1 on ./$_name.
 reprise_repeat_edits() {
   reprise_edits=$(cat -- "$1/edits" && echo .)
@@ -115,6 +122,7 @@ reprise_rewind() {
     case "$_later " in
       *" $_edit "*)
         reprise_move_change "${_kept%/*}/$_edit"
+        if [ ! -e "./$_name" ] && [ -e "$_kept/edits" ]; then reprise_begin_empty; fi
         if [ -e "./$_name" ]; then reprise_repeat_edits "${_kept%/*}/$_edit"; fi
         ;;
       *) reprise_move_void "${_kept%/*}/$_edit" ;;
@@ -159,8 +167,8 @@ reprise_undo_record() {
   reprise_require_same_directory "$_parent" "$_directory"
   reprise_no_directory
   reprise_trace
-  # Edits can't be repeated without a file.
-  if [ -z "$_cover" ] && [ -n "$_later" ] && [ ! -d "$_kept/was" ]; then _gaps="${_gaps% now} now"; fi
+  # Edits can't be repeated without a file, unless it was an edit that created it.
+  if [ -z "$_cover" ] && [ -n "$_later" ] && [ ! -d "$_kept/was" ] && [ ! -e "$_kept/edits" ]; then _gaps="${_gaps% now} now"; fi
   reprise_keep_gaps
   _state=$_now _next=now
   if [ -n "$_cover" ]; then
@@ -171,7 +179,7 @@ reprise_undo_record() {
     reprise_is_idle_record "$_kept" || reprise_owe "$reprise_path" changed
     reprise_clear_leftovers
     echo "$_path is as it was before: nothing to undo"
-  elif [ -d "$_kept/was" ]; then
+  elif [ -d "$_kept/was" ] || { [ -n "$_later" ] && [ -e "$_kept/edits" ]; }; then
     reprise_owe "$reprise_path" changed
     reprise_rewind
     reprise_finish

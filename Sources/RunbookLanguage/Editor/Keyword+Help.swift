@@ -109,7 +109,7 @@ extension Keyword {
     case .reconnect: ("reconnect", "Logs in again, for example to pick up a new group membership.")
     case .line:
       (
-        "line \"TEXT\" [matching \"REGEX\"] [before \"REGEX\"] [in section \"NAME\"]",
+        "line \"TEXT\" [matching \"REGEX\"] [before \"REGEX\"] [in section \"NAME\"] [create]",
         "Replaces the last matching line of the file, or appends the line if it is missing. `no line` removes lines."
       )
     case .validate:

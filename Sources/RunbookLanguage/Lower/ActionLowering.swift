@@ -93,11 +93,11 @@ struct ActionLowering: FilePass {
   private func lower(_ syntax: [WriteSyntax.Edit], of write: WriteSyntax, _ context: ReadingContext)
     -> Action
   {
-    if let parents = write.parents {
+    if let parents = write.parents, !syntax.contains(where: \.creates) {
       report(
         .misplacedForm, "`line` edits a file that exists, so `parents` has nothing to create",
         parents.keyword,
-        help: "remove `parents`, or write the whole file with `content`")
+        help: "remove `parents`, or add `create` to the line")
     }
     let path = valueLowering.template(write.path, context)
     let edits = syntax.map { edit in
@@ -106,10 +106,11 @@ struct ActionLowering: FilePass {
         isRemoval: edit.isRemoval, text: edit.text.map { valueLowering.template($0, context) },
         pattern: edit.pattern.map { valueLowering.template($0, context) },
         section: edit.section.map { valueLowering.template($0, context) },
-        before: edit.before.map { valueLowering.template($0, context) })
+        before: edit.before.map { valueLowering.template($0, context) }, creates: edit.creates)
     }
     let (mode, owner) = (literalRules.mode(of: write), literalRules.owner(of: write))
     guard edits.count == 1, !edits[0].isRemoval, edits[0].section == nil, edits[0].before == nil,
+      !syntax[0].creates,
       let text = edits[0].text
     else {
       return .editLines(path: path, edits: edits, mode: mode, owner: owner)

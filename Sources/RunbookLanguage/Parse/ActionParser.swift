@@ -204,7 +204,8 @@ struct ActionParser: Grammar {
     }
   }
 
-  /// `line "TEXT" [matching "REGEX"] [before "REGEX"]`, `no line "TEXT"` or `no line matching "REGEX"`, then `[in section "NAME"]`
+  /// `line "TEXT" [matching "REGEX"] [before "REGEX"]`, `no line "TEXT"` or `no line matching "REGEX"`, then `[in section "NAME"]`.
+  /// `line` also takes `create`.
   private func line(isRemoval: Bool) -> WriteSyntax.Edit? {
     var edit = WriteSyntax.Edit(isRemoval: isRemoval)
     if !isRemoval || !cursor.isWord("matching") {
@@ -212,10 +213,12 @@ struct ActionParser: Grammar {
       if edit.text == nil { return nil }
     }
     var options =
-      isRemoval ? FormOptions("matching", "in") : FormOptions("matching", "before", "in")
+      isRemoval ? FormOptions("matching", "in") : FormOptions("matching", "before", "in", "create")
     while let option = optionParser.option(&options) {
       if option.name == "matching" {
         edit.pattern = stringParser.requiredString("a regular expression")
+      } else if option.name == "create" {
+        edit.creates = true
       } else if option.name == "before" {
         edit.before = stringParser.requiredString("a regular expression")
       } else if optionParser.require("section") {

@@ -452,6 +452,7 @@ struct WriteSyntax: Sendable {
     var pattern: StringSyntax?
     var section: StringSyntax?
     var before: StringSyntax?
+    var creates: Bool = false
   }
   /// `parents ["MODE"]`
   struct Parents: Sendable {

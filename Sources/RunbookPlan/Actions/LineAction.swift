@@ -31,6 +31,7 @@ struct LineAction: ActionKind {
         + [edit.pattern, edit.text].map { $0.map(context.text) ?? "" }
     }
     values["reprise_edits"] = fields.joined(separator: "\n")
+    if edits.contains(where: { $0.creates == true }) { values["reprise_creates"] = "yes" }
     values["reprise_edit_count"] = String(edits.count)
     return values
   }
