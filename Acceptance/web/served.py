@@ -77,7 +77,16 @@ class Client:
         return self.send("POST", path, urlencode({**fields, "token": token}), origin)
 
     def start(self, runbook, **inputs):
-        return self.api("/runs", {"runbook": runbook, "inputs": inputs}, 201)
+        """Waits for its turn if the run that was started just before is still at work."""
+        request = json.dumps({"runbook": runbook, "inputs": inputs})
+
+        def attempt():
+            response = self.send("POST", "/api/v1/runs", request)
+            return not (response.status == 409 and "is at work" in response.text) and response
+
+        response = eventually(attempt)
+        assert response.status == 201, (response.status, response.text)
+        return json.loads(response.text)
 
     def wait(self, run, condition):
         """The run, once it is in this state or passes this test."""

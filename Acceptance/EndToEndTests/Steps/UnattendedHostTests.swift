@@ -30,7 +30,8 @@ struct UnattendedHostTests {
       soon '[ -e printed ] && [ "$(du -sm home | cut -f 1)" -le 4 ]'
       kill -KILL $engine 2> /dev/null || :; wait $engine || :; touch end
       ends 0 resume --output-limit \(laterLimit) > /dev/null
-      "$reprise" logs work chatty > log 2> gap; grep 'bytes of standard output are missing' gap
+      status=0; "$reprise" logs work chatty > log 2> gap || status=$?; [ $status = 1 ]
+      grep 'bytes of standard output are missing' gap
       [ "$(head -n 2 log | xargs)" = 'ready 1' ]; [ "$(tail -n 1 log)" = 3000000 ]; [ "$(tr -d '0-9a-z\\n' < log | wc -c)" = 0 ]
       """)
   }
