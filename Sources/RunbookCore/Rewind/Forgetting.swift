@@ -23,7 +23,9 @@ struct Forgetting {
     let renamed: Set<Instance> = state.enteredScopes.filter {
       state.index.node(named: $0.path) == nil
     }
+    // A phase that has stopped at its new `when` is neither entered nor skipped, but it is a kept decision.
     let places: [Instance] = Stretch.reached(in: state).union(state.rollbacks.keys)
+      .union(state.corrections.outdatedDecisions)
       .filter(stretch.contains).subtracting(loops).union(renamed).inFixedOrder
     let remainders: [Adjustment] = dropped.compactMap { task in
       Self.reasonThatStays(task, in: state).map { .remainder([task.id], reason: $0) }
