@@ -26,9 +26,11 @@ struct GeneratedRewindTests {
   @Test(arguments: [3768, 3416, 4779] as [UInt64])
   func onceFoundAFaultInKeeping(seed: UInt64) async throws { try await onceFoundAFault(seed: seed) }
 
-  /// A host was added to a `rolling` in which an action was in doubt, and no way out was offered.
-  @Test func onceRefusedAnAddedHost() async throws {
-    let report = try await RewindTrial.run(seed: 312, takesFirstCommand: true)
+  /// In turn: a host that is added to a `rolling` in which an action is in doubt, and a backup that is taken again over a
+  /// failed migration whose rollback was skipped.
+  @Test(arguments: [312, 10852] as [UInt64])
+  func onceFoundAFaultByTheFirstCommand(seed: UInt64) async throws {
+    let report = try await RewindTrial.run(seed: seed, takesFirstCommand: true)
     #expect(report.findings.isEmpty, "\(report)")
   }
 

@@ -15,7 +15,7 @@ package struct Remainder: Codable, Hashable, Sendable {
     case notApplied(String)
     /// An operator has accepted the rollback in doubt, and nobody knows if the `apply` with this first line ran.
     case perhapsNotApplied(String)
-    /// A rewind could not undo the task, for this reason.
+    /// The run has gone back behind the task without undoing it, for this reason.
     case beforeRewind(String)
   }
 

@@ -49,7 +49,7 @@ package enum Adjustment: Hashable, Sendable {
   case places(OfPlaces, [Instance])
   /// A `rolling` that has begun gets further batches.
   case batches(Instance, [[String]])
-  /// A rewind could not undo these tasks.
+  /// The run has gone back behind these tasks without undoing them.
   case remainder([TaskID], reason: String)
   /// An override covers these steps.
   case waive([MissedStep])

@@ -60,12 +60,27 @@ struct ScopeReopening {
 
   func adjustments(in state: RunState) -> [Adjustment] {
     let reset: [TaskID] = tasks.filter { decisions.contains($0.instance) }
-    return [
+    return remainders(in: state) + [
       .tasks(.clearOutputs, reset), .places(.forgetRollback, rollbacks.inFixedOrder),
       .places(.forget, decisions.inFixedOrder), .tasks(.reopen, tasks),
       // A question must not be open before the run has reached it again.
       .tasks(.remove, reset.filter { state.tasks[$0]?.attempts.isEmpty == true }),
     ]
+  }
+
+  /// The failed actions whose rollback was skipped, if the changes before them are made again. Those then meet what the
+  /// action has left, as a backup meets half a migration, so the run must still name it after a successful retry.
+  private func remainders(in state: RunState) -> [Adjustment] {
+    let again: [TaskState] = tasks.compactMap { state.tasks[$0] }
+    let undone: Set<Instance> = Set(
+      again.filter { $0.isTouched && $0.rollbackSkippedBy == nil && $0.isUndoneWell }
+        .map(\.id.instance))
+    return again.compactMap { task in
+      guard let person = task.rollbackSkippedBy, task.isTouched,
+        undone.contains(where: { state.index.follows(task.id.instance, $0) })
+      else { return nil }
+      return .remainder([task.id], reason: "\(person) skipped its rollback")
+    }
   }
 }
 

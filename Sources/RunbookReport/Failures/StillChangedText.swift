@@ -29,7 +29,7 @@ struct StillChangedText {
       + table(
         changed.remaining(in: state, ReportWords(.en)).map { ($0, $1) },
         under: state.rollbacks.isEmpty && !state.corrections.remainders.isEmpty
-          ? "Still there after the rewind:" : "Still there after the rollback:")
+          ? "Still there after going back:" : "Still there after the rollback:")
   }
 
   private var outdated: [Line] {

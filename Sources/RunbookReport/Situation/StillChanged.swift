@@ -116,7 +116,7 @@ package struct StillChanged: Sendable {
         french: "son retour arrière a été accepté, mais `\(code)` n'a peut-être pas été exécuté")
     case .beforeRewind(let reason):
       return Phrase(
-        english: "what it did before the rewind (\(reason))",
+        english: "what it did before the run went back (\(reason))",
         french: "ce qu'elle a fait avant le retour (\(reason))")
     case .lacksOutput(let name, let attempt):
       return Phrase(
