@@ -371,3 +371,26 @@ def test_a_wrong_answer_leads_back_to_its_question(desk):
     screen = desk.reprise(*choices(refusal.replace("`", "\n"))[0], status=75)
     desk.reprise(*choices(screen)[0])
     assert text(desk, "published") == "2"
+
+
+@pytest.mark.parametrize("is_finished", [False, True])
+@pytest.mark.parametrize(
+    "edited", ["parallel { BACKUP step change after backup CHANGE }", "BACKUP step change CHANGE"]
+)
+def test_steps_that_may_no_longer_run_side_by_side_are_rewound(desk, edited, is_finished):
+    def fill(steps):
+        backup = "step backup { require `test -e disk` run `cp data copy` rollback `rm copy` }"
+        change = "{ run `echo new > data` rollback `echo old > data` }"
+        gate = " step ready { check `test -e ready` }"
+        return steps.replace("BACKUP", backup).replace("CHANGE", change) + gate
+
+    (desk.runbooks / "data").write_text("old")
+    fail_at_the_gate(desk, fill("parallel { BACKUP step change CHANGE }"))
+    (desk.runbooks / "disk").touch()
+    if is_finished:
+        (desk.runbooks / "ready").unlink()
+        desk.reprise("resume", status=1)
+        (desk.runbooks / "ready").touch()
+    write(desk, fill(edited))
+    desk.reprise(*choices(desk.reprise("resume", status=75))[0])
+    assert (text(desk, "copy"), text(desk, "data")) == ("old", "new")

@@ -30,6 +30,7 @@ package struct Divergence: Sendable {
       if node.loop == nil { editedPlaces.formUnion(different) }
     }
     places.formUnion(outOfOrder(among: reached))
+    places.formUnion(noLongerParallel(among: reached))
     places.formUnion(state.rollbacks.keys.filter { !$0.path.isEmpty && hasOtherSteps($0.path) })
     onOldColumns = state.index.steps.filter { $0.isReadOnlyGuard || $0.changesHost }
       .flatMap(tasksOnOldColumns)
@@ -215,6 +216,34 @@ package struct Divergence: Sendable {
       return name.map { moved.contains($0) || later.contains(Instance($0, batch: place.batch)) }
         ?? false
     }
+  }
+
+  /// The steps that ran side by side, of which one has to wait for the other now. Either may have seen the other's work.
+  private func noLongerParallel(among reached: Set<Instance>) -> Set<Instance> {
+    func order(_ index: PlanIndex) -> [[[StepPath]]] {
+      index.nodes.compactMap { node in
+        guard case .parallel(let earlier) = node.kind else { return nil }
+        let branches: [[StepPath]] = node.children.map { [index[$0].name] + index.paths(in: $0) }
+        return branches + earlier.map { $0.flatMap { branches[$0] } }
+      }
+    }
+    let blocks: [[[StepPath]]] = order(before.index)
+    if blocks.isEmpty || blocks == order(after.index) { return [] }
+    let paths: [StepPath] = Array(blocks.joined().joined()).withoutRepeats.filter {
+      before.index.step($0) != nil && after.index.step(renaming($0)) != nil
+    }
+    let begun: Set<StepPath> = Set(before.tasks.keys.map(\.step))
+    let finished: Set<StepPath> = Set(before.tasks(where: \.hasSucceeded).map(\.id.step))
+    var differing: Set<StepPath> = []
+    for later in paths where begun.contains(later) {
+      for first in paths
+      where after.index.follows(Instance(renaming(later)), Instance(renaming(first)))
+        && !before.index.follows(Instance(later), Instance(first))
+      {
+        differing.formUnion(finished.contains(first) ? [later, first] : [later])
+      }
+    }
+    return reached.filter { differing.contains($0.path) }
   }
 
   /// The step in each iteration that the run has fixed, or else in the first.
