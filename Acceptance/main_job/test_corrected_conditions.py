@@ -1,6 +1,8 @@
 """A correction that meets a condition or a removed host ends as a fresh run would."""
 
+import pytest
 from test_corrections import printed
+from test_edits import answer, choices
 
 
 def log(desk):
@@ -90,3 +92,58 @@ step live { check `false` }
     desk.reprise(*printed(desk.reprise("resume", "work", status=75), "--adopt"), status=1)
     desk.reprise("rollback", "work", "--yes")
     assert log(desk)[-3:] == ["drain-a", "unput-a", "undrain-a"]
+
+
+def test_a_rewind_skips_a_phase_that_has_made_an_irreversible_change(desk):
+    desk.write(
+        "work",
+        """
+step choose { ask days: int "How many days?" }
+phase purge when days > 0 {
+  step drain { run `echo drain >> log` rollback at end `echo undrain >> log` }
+  step mail { run `echo mail >> log` no rollback "it is sent" }
+  step gate { check `test -e ok` }
+  step wipe { run `echo wipe >> log` no rollback "it is gone" }
+}
+step last { run `echo last >> log` rollback `true` }
+""",
+    )
+    desk.run("--answer=days=3", status=1)
+    (desk.runbooks / "ok").touch()
+    screen = desk.reprise("resume", "--rerun=choose", "--answer=days=0", status=1)
+    screen = desk.reprise(*choices(screen)[0], status=75)
+    assert "repeats" not in screen
+    screen = desk.reprise(*choices(screen)[0])
+    assert log(desk) == ["drain", "mail", "undrain", "last"]
+    assert "purge/mail" in screen.partition("From before the correction")[2]
+
+
+def remove_a_host_in_mid_upgrade(desk, drain):
+    list_hosts(desk, "a", "b", "c")
+    write_on_hosts(
+        desk,
+        f"""
+rolling web by 1 {{
+  step drain{drain} {{ run `echo drain-$web >> HERE/log` rollback at end `echo undrain-$web >> HERE/log` }}
+  step put on web {{ run `true` check `test $host != b` rollback `echo unput-$host >> HERE/log` }}
+}}
+""",
+    )
+    desk.run(status=1)
+    list_hosts(desk, "a", "c")
+
+
+@pytest.mark.parametrize("drain", ["", " on web"])
+@pytest.mark.parametrize("choice, on_b", [(0, ["unput-b", "undrain-b"]), (1, [])])
+def test_a_removed_host_is_put_back_only_if_its_work_is_undone(desk, drain, choice, on_b):
+    remove_a_host_in_mid_upgrade(desk, drain)
+    screen = desk.reprise("resume", "--adopt", "--yes", status=75)
+    assert "repeats" not in screen
+    desk.reprise(*choices(screen)[choice])
+    assert log(desk) == ["drain-a", "undrain-a", "drain-b", *on_b, "drain-c", "undrain-c"]
+
+
+def test_a_removed_host_stays_drained_after_a_choice_at_the_terminal(desk):
+    remove_a_host_in_mid_upgrade(desk, " on web")
+    assert answer(desk, ["resume"], ("Choose 1 to 3", lambda: "2")) == 0
+    assert log(desk)[-3:] == ["drain-b", "drain-c", "undrain-c"]

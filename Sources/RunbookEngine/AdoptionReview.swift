@@ -33,6 +33,8 @@ package struct AdoptionReview: Sendable {
   /// Nil if nothing differs, or if the run has been rewound.
   let divergence: Divergence?
   let keeping: Keeping?
+  /// The hosts that the edit takes out of all groups.
+  let removedHosts: Set<String>
   private let uploads: [TaskID]
 
   /// What rollbacks will get as their actions had it, although the edit changes it.
@@ -58,6 +60,7 @@ package struct AdoptionReview: Sendable {
     self.uploads = other?.uploads ?? uploads
     self.rerun = rerun
     self.accepted = accepted
+    removedHosts = Set(state.binding.groups.values.joined()).subtracting(binding.groups.values.joined())
     let listed = binding
     var binding = binding
     // Keep hosts that already have tasks, even if the edited inventory lacks them.
@@ -79,9 +82,8 @@ package struct AdoptionReview: Sendable {
       let places = Set(self.uploads.map(\.instance)).union(divergence?.places ?? [])
       let finished = state.tasks(where: \.hasSucceeded).map(\.id)
       let again = rerun.isEmpty ? [] : finished.filter { [names = state.stepNames] in Self.startsAgain($0, rerun, accepted, names) }
-      let removed = Set(state.binding.groups.values.joined()).subtracting(binding.groups.values.joined())
       let keeping = Keeping(
-        from: places, edited: divergence?.editedPlaces ?? [], rerun: again, accepted: accepted, removedHosts: removed, in: state)
+        from: places, edited: divergence?.editedPlaces ?? [], rerun: again, accepted: accepted, removedHosts: removedHosts, in: state)
       used = Set(rerun.meaning(keeping.repeated, in: state) + Self.fitting(accepted, from: places, in: state))
       problems = keeping.outdatedLoops.compactMap { state.index.node(named: $0.path).flatMap { state.index[$0].loop?.items } }
         .map { .listReadAgain($0.name) }.withoutRepeats

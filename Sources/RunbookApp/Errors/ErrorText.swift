@@ -135,7 +135,7 @@ package struct ErrorText {
     case .locks:
       return text(
         "the edited runbook declares different locks from those that run \(run) holds",
-        "leave its locks and their hosts as they were, or start a new run. For a host that is gone, add --without HOST")
+        "leave its locks and their hosts as they were, or roll this run back or close it, and start a new one. For a host that is gone, add --without HOST")
     case .rolledBack(let scope):
       let what = scope.isEmpty ? "the runbook" : scope
       return text(

@@ -17,6 +17,12 @@ package struct InputCorrection: Sendable {
   /// It starts something new in a run that exists.
   package static let roles: [Role] = [.start, .operate]
 
+  /// Whether the run has stopped before its end, or waits at a question.
+  package static func applies(to run: RunSummary, _ state: RunState) -> Bool {
+    !run.isOver && state.copiedTo == nil
+      && (run.owner == nil || run.owner?.isStopped == false && !state.questions.isEmpty)
+  }
+
   package let run: RunSummary
   package let difference: PlanDifference
   package let offer: CorrectionOffer
@@ -26,7 +32,7 @@ package struct InputCorrection: Sendable {
   package let mark: String?
   /// Somebody has answered a question with the present inputs in view.
   package let outdatesApproval: Bool
-  /// The last one is the original.
+  /// The last one is the original, if the run can go on with that.
   package let ways: [Way]
 
   init(
@@ -45,7 +51,11 @@ package struct InputCorrection: Sendable {
     }
     let mark = correction.mark(of: review)
     let limit = state.limitWords.map { "--limit=" + $0 }
-    let given = passed.map { "--input=\($0.key)=\($0.value)" }.sorted() + limit
+    let given = passed.map { "--input=\($0.key)=\($0.value)" }.sorted()
+    // Under the last resume's limit, such a rewind would wait for the other hosts and do nothing.
+    let isBeyondLimit: Bool = (review.offer.rewinding?.plan.undone ?? []).contains {
+      Participation(of: $0, for: .followUp, in: state) == .deferred
+    }
     let isApproved = state.tasks.values.contains { $0.confirmedBy != nil }
     (self.run, difference, offer, outdatesApproval) = (
       run, review.difference, review.offer, isApproved
@@ -55,15 +65,18 @@ package struct InputCorrection: Sendable {
       CorrectionText(review.offer, commands: Commands()).mixing
       + correction.unseenReaders(review).prefix(1)
     let corrected = CorrectionChoice.all(of: review.offer, mark: mark, words: words).map { choice in
-      Way(
-        text: choice.text,
-        needsForce: isApproved || choice.rewinds || !(choice.rerun + choice.accepted).isEmpty,
+      let dropsLimit: Bool = choice.rewinds && isBeyondLimit
+      return Way(
+        text: choice.text + (dropsLimit ? words(", on all hosts", ", sur tous les hôtes") : ""),
+        needsForce: isApproved || choice.rewinds
+          || !(choice.rerun + choice.accepted + choice.without).isEmpty,
         correction: choice.rewinds ? .rewind : .adoption,
-        arguments: ["resume", "--yes", "--seen=" + choice.mark] + choice.arguments + given)
+        arguments: ["resume", "--yes", "--seen=" + choice.mark] + choice.arguments + given
+          + (dropsLimit ? [] : limit))
     }
     let original = Way(
       text: CorrectionChoice.original(for: review.offer, words), needsForce: false, correction: nil,
       arguments: ["resume", "--original"] + limit)
-    ways = corrected + [original]
+    ways = corrected + (state.isDeadEnd ? [] : [original])
   }
 }

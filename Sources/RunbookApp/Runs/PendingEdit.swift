@@ -92,10 +92,15 @@ package struct PendingEdit: Sendable {
       .joined(separator: ", and ")
   }
 
+  /// The run and its changed files, without the ways to take them.
+  package var offer: CorrectionOffer {
+    var offer: CorrectionOffer = CorrectionOffer(state)
+    offer.changedFiles = files
+    return offer
+  }
+
   /// What has changed, without the choices.
   package func lines(_ commands: Commands) -> [Line] {
-    var offer = CorrectionOffer(state)
-    offer.changedFiles = files
     let changed: [Line] = CorrectionText(offer, commands: commands).changedFiles
     if let problem {
       return [Line("The edited version can't be used: " + problem.sentence(withHelp: false))]

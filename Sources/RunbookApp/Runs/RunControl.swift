@@ -121,10 +121,7 @@ import RunbookSystem
     let cancel: OperatorRequest.Kind = .cancelSeen(watermark: seen.watermark ?? 0)
     switch try await request.make(decision == .stop ? .stop : cancel, by: person) {
     case .taken:
-      // The owner exits in a moment. Wait, so that the caller sees what can be decided next.
-      _ = try await request.wait { () async throws(JournalError) in
-        try await store.summary(of: id).owner?.process != run.owner?.process
-      }
+      try await awaitExit(of: run, after: request)
       return .recorded
     case .none: return .pending
     case .refused where decision == .cancel: throw Refusal.changed
@@ -191,14 +188,12 @@ import RunbookSystem
     return try await launcher.differences(of: state.runID, asJSON: asJSON, for: guest.name)
   }
 
-  /// What other inputs, and any edit, would change of a stopped run. Nothing is changed.
+  /// What other inputs, and any edit, would change of a run. Nothing is changed.
   package func correction(
     of id: String, inputs: [String: String], words: ReportWords, by guest: Invitations.Guest
   ) async throws -> InputCorrection {
     let (run, state) = try await load(id, seen: nil, for: guest, roles: InputCorrection.roles)
-    guard RunDecision.resume.applies(to: run, state) else {
-      throw Refusal.notAvailable
-    }
+    guard InputCorrection.applies(to: run, state) else { throw Refusal.notAvailable }
     _ = try launcher.inputs(of: state.identity, for: guest)
     let files = await RunCorrection.changedFiles(of: state)
     return try await blocking {
@@ -220,9 +215,29 @@ import RunbookSystem
     }
     let state = try await store.state(of: run.id)
     try await admit(state, with: way.correction, overriding: overrides, for: guest)
+    let handed: HandedSecrets = try HandedSecrets(secrets, for: state.plan)
     try await launcher.takeOver(
-      run, way.arguments + overrides.map(\.argument), as: guest.name, for: guest,
-      secrets: HandedSecrets(secrets, for: state.plan))
+      stopped(run, state, by: guest.name), way.arguments + overrides.map(\.argument),
+      as: guest.name, for: guest, secrets: handed)
+  }
+
+  /// The run once the process that waits at its question has left. The command compares its `--seen` afterwards.
+  private func stopped(_ run: RunSummary, _ state: RunState, by person: String) async throws
+    -> RunSummary
+  {
+    if run.owner == nil { return run }
+    let request: OwnerRequest = OwnerRequest(
+      store: store, run: run.id, patience: Self.patience, epoch: state.owner.epoch)
+    guard case .taken = try await request.make(.stop, by: person) else { throw Refusal.stale }
+    try await awaitExit(of: run, after: request)
+    return try await store.summary(of: run.id)
+  }
+
+  /// An owner that has taken a stop or a cancel exits in a moment. Only then can the run take the next decision.
+  private func awaitExit(of run: RunSummary, after request: OwnerRequest) async throws {
+    _ = try await request.wait { () async throws(JournalError) in
+      try await store.summary(of: run.id).owner?.process != run.owner?.process
+    }
   }
 
   private func refuseEdit(of state: RunState) async throws {

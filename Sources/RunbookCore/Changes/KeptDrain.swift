@@ -35,6 +35,23 @@ extension RunState {
     }
   }
 
+  /// Those of the hosts that are under a temporary change, and on which the work inside it has begun. Ending that change
+  /// without the rest of the work would put a half-changed host back into service.
+  package func hostsAtWorkUnderDrain(among hosts: Set<String>) -> [String] {
+    guard !hosts.isEmpty, rollbacks[Instance("")] == nil else { return [] }
+    let work: [TaskState] = tasks { task in
+      task.id.host.map(hosts.contains) == true && !isLeftBehind(task.id)
+        && (task.hasFailed || mayHaveChangedHost(task) && !task.isUndoneWell)
+        && index.step(task.id.step)?.isUndoneAtEnd != true
+    }
+    let found: [String] = owedAtEnd.flatMap { drain -> [String] in
+      let drained: [String] = [drain.host].compactMap(\.self) + groupsDrained(by: drain).joined()
+      return work.filter { index.isMade($0.id.instance, inside: drain.instance) }
+        .compactMap(\.id.host).filter(drained.contains)
+    }
+    return Set(found).sorted()
+  }
+
   /// Who has left behind all hosts of a temporary change that is in place.
   func keeper(ofDrain id: TaskID) -> String? {
     guard !abandonedHosts.isEmpty, tasks[id].map({ $0.outcome != nil && $0.undo == .none }) == true

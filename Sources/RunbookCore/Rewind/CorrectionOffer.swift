@@ -17,6 +17,8 @@ package struct CorrectionOffer: Sendable {
     package var skipped: [TaskID] = []
     /// The failed actions whose rollback needs a reason, and about which nobody has decided.
     package var failures: [TaskID] = []
+    /// The tasks that are undone or forgotten, and that the corrected run does not have.
+    package var dropped: Set<TaskID> = []
     /// The steps whose rollback is edited, and runs as it was.
     package var oldRollbacks: Set<StepPath> = []
 
@@ -39,6 +41,8 @@ package struct CorrectionOffer: Sendable {
     package var repeated: [TaskID] = []
     /// The phases that are finished although their `when` does not hold any more.
     package var unwanted: [String] = []
+    /// The removed hosts that the command must leave behind, so that they stay drained.
+    package var without: [String] = []
     /// Nothing that is finished differs.
     package var isExact: Bool = false
 

@@ -47,6 +47,32 @@ package struct RewindPlan: Sendable {
       }
   }
 
+  /// Those of `repeated` that the run is sure not to come to again: their step or host is gone, or a condition is false
+  /// that reads nothing which is still to be read.
+  ///
+  /// - Parameter rewound: the run at the end of the rewind, before it takes the edit.
+  package func dropped(from state: RunState, rewound: RunState, adopting edit: Adoption?) -> Set<
+    TaskID
+  > {
+    let next: RunState = edit.map(rewound.switched) ?? rewound
+    let renaming: StepRenaming = StepRenaming(names: edit?.renamed ?? [:])
+    let again: Set<StepPath> = Set(repeated.map { renaming($0.step) })
+    let settled: Set<StepPath> = Set(next.steps.keys.map(\.path)).subtracting(again)
+    let hosts: Set<String> = Set(next.binding.groups.values.joined())
+    let places: [Instance: [TaskID]] = Dictionary(grouping: repeated) { renaming($0).instance }
+    return Set(
+      places.flatMap { place, ids -> [TaskID] in
+        guard next.index.step(place.path) != nil else { return ids }
+        let isDecided: Bool = next.index.ids(around: place.path).allSatisfy {
+          next.writers(deciding: next.index[$0]).isSubset(of: settled) && next.index[$0].loop == nil
+        }
+        if isDecided, next.selects(nil, for: place) == false { return ids }
+        return ids.filter { id in
+          (id.host.map { [$0] } ?? state.batchHosts(of: id)).map(hosts.isDisjoint) == true
+        }
+      })
+  }
+
   /// The rolled back blocks that keep the run from going on, and that every rewind must therefore include. If all
   /// alternatives of a `first of` have failed, that is each of them.
   package static func barring(_ state: RunState) -> [Instance] {

@@ -88,6 +88,18 @@ package struct CorrectionReview: Sendable {
       review, places: Set(uploads.map(\.instance)).union(divergence?.places ?? []),
       uploads: uploads,
       onOldColumns: divergence?.onOldColumns ?? [])
+    // Only a rewind puts back a host that is removed in the middle of its work. Keeping has to leave it behind.
+    let drained: [String] = state.hostsAtWorkUnderDrain(among: review?.removedHosts ?? [])
+    guard rewind == nil, !drained.isEmpty else { return }
+    var leaving: Wish = wish
+    leaving.without += drained
+    let other: CorrectionOffer = CorrectionReview(
+      given, adopting: edit, changedFiles: changedFiles, wish: leaving, by: person
+    ).offer
+    offer.keeping = other.isAutomatic ? .init(rerun: [], accepted: [], mixed: []) : other.keeping
+    offer.keeping?.without = drained
+    offer.keeping?.isExact = false
+    isDecided = false
   }
 
   /// What `--seen` must say.

@@ -76,6 +76,7 @@ struct KeepChoice {
       for id in state.reopenable
       where ActionStanding(of: id, in: state) == .done
         && !complete.difference.removed.contains(id.step)
+        && id.host.map(complete.removedHosts.contains) != true
       {
         if state.keepsAction(of: id), !complete.actingAgain.contains(renaming(id)) {
           keeping.rechecked.append(id)

@@ -39,8 +39,9 @@ struct RewindChoice {
     let undecided = open.filter { !kept.contains($0) && rerun.meaning([$0], in: state).isEmpty }
     (used, isDecided) = (Set(rerun + accepted), undecided.isEmpty)
     rewind = Rewind(places: plan.stretch.starts, kept: kept, by: person)
+    let rewound: RunState = state.assuming([.rewindStarted(rewind), .rewindEnded])
     if let edit, !edit.difference.isEmpty {
-      review = Self.accepting(edit, in: state.assuming([.rewindStarted(rewind), .rewindEnded]))
+      review = Self.accepting(edit, in: rewound)
       rewind.adoption = review?.adoption
     }
     if review?.isSettled == false {
@@ -58,6 +59,7 @@ struct RewindChoice {
       accepted: accepted.map(\.description))
     let unnamed = failures.filter { (rerun + wish.skipped).meaning([$0], in: state).isEmpty }
     offer?.failures = unnamed
+    offer?.dropped = plan.dropped(from: state, rewound: rewound, adopting: review?.adoption)
     offer?.skipped = plan.undone.filter { !wish.skipped.meaning([$0], in: state).isEmpty }
     let (places, isEdited) = (rewind.places, review != nil)
     func mayKeep(_ ids: [TaskID]) -> Bool {

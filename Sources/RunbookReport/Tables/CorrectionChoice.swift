@@ -8,6 +8,8 @@ package struct CorrectionChoice: Sendable {
   package let accepted: [String]
   /// The rollbacks to skip.
   package let skipped: [String]
+  /// The hosts to leave behind.
+  package let without: [String]
   /// What `--seen` must say.
   package let mark: String
   /// `rewind, and keep backup as it ran`
@@ -17,7 +19,7 @@ package struct CorrectionChoice: Sendable {
   /// The options of `resume` that make the choice, without `--yes` and `--seen`.
   package var arguments: [String] {
     flags + skipped.flatMap { ["--skip-rollback", $0] } + rerun.flatMap { ["--rerun", $0] }
-      + accepted.flatMap { ["--accept", $0] }
+      + accepted.flatMap { ["--accept", $0] } + without.flatMap { ["--without", $0] }
   }
 
   /// The ways that are open, the one that is most likely right first. That is the rewind, unless it would do no more
@@ -94,7 +96,8 @@ package struct CorrectionChoice: Sendable {
       return CorrectionChoice(
         rewinds: true,
         rerun: way.rerun.filter { !spared.contains($0) } + undone.filter(failed.contains),
-        accepted: way.accepted + spared, skipped: skipped, mark: offer.rewindMark(editMark: mark),
+        accepted: way.accepted + spared, skipped: skipped, without: [],
+        mark: offer.rewindMark(editMark: mark),
         text: sentence(
           words("rewind", "revenir en arrière"),
           keep(way.kept.map(\.step) + spared),
@@ -127,11 +130,13 @@ package struct CorrectionChoice: Sendable {
       }
       let isPlain: Bool = way.stays.isEmpty && way.guardsPassed.isEmpty
       return CorrectionChoice(
-        rewinds: false, rerun: way.rerun, accepted: way.accepted, skipped: [], mark: mark,
+        rewinds: false, rerun: way.rerun, accepted: way.accepted, skipped: [], without: way.without,
+        mark: mark,
         text: sentence(
           isPlain
             ? words("continue with the correction", "continuer avec la correction")
             : words("undo nothing", "ne rien défaire"),
+          clause(way.without, "leave ", " behind and drained", "abandonner, hors service, "),
           keep(rest(way.stays)),
           clause(
             way.unwanted, "finish ", " although its condition is now false",

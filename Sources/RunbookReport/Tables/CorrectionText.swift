@@ -43,7 +43,7 @@ package struct CorrectionText {
     guard offer.isAutomatic else {
       return words("A rewind goes back to \(starts):", "Un retour en arrière remonte à \(starts) :")
     }
-    let again = names(repeated(by: rewinding))
+    let again = names(repeated(by: rewinding).filter { !rewinding.dropped.contains($0) })
     let repeats = again.isEmpty ? "" : ", and repeats " + Words.list(again, most: 8)
     return words(
       "Nothing needs undoing, so the run goes back to \(starts)\(repeats).",
@@ -90,7 +90,9 @@ package struct CorrectionText {
       (words("leaves", "laisse"), names(rewinding.skipped), true),
       (words("undoes", "défait"), names(undone), false),
       (
-        words("repeats", "refait"), names(again.filter { !rewinding.spared.contains($0.step) }),
+        words("repeats", "refait"),
+        names(
+          again.filter { !rewinding.spared.contains($0.step) && !rewinding.dropped.contains($0) }),
         false
       ),
       (words("keeps", "garde"), names(rewinding.kept), false),

@@ -69,12 +69,18 @@ extension Visit {
       mayCorrect && edit.problem == nil
       ? "<a class=\"button primary\" href=\"\(Markup.address("run", run, "inputs"))\">\(words("Use the edit…", "Utiliser la modification…"))</a>"
       : nil
+    let label: String = CorrectionChoice.original(for: edit.offer, words)
     let original = sameForm(
       adding: ["original": "yes"],
-      "<button>\(words("Go on with the original", "Continuer avec la version d'origine"))</button>")
+      "<button>\(label.prefix(1).uppercased() + label.dropFirst())</button>")
+    // The message may quote the runbook, which only those who can start it may read.
+    let mistake: Markup? = (mayCorrect ? edit.problem : nil).map {
+      "<p class=\"attention\">\($0.sentence(withHelp: false))</p>"
+    }
     return page(
       refusing: reason,
-      details: DifferenceTable(difference: edit.difference, files: edit.files, words: words).markup,
+      details:
+        "\(mistake)\(DifferenceTable(difference: edit.difference, files: edit.files, words: words).markup)",
       back: Markup.address("run", run), offer: "\(review)\(original)")
   }
 

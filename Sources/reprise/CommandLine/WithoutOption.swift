@@ -16,6 +16,8 @@ struct WithoutOption: ParsableArguments {
     given.flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }.map(String.init)
   }
 
+  mutating func add(_ hosts: [String]) { given += hosts }
+
   /// Throws unless every name is a host of the run. Groups are not accepted: the decision can't be taken back.
   func check(against state: RunState) throws(CommandError) {
     let known = state.hostNames

@@ -152,6 +152,7 @@ import RunbookSystem
       choice.rerun, choice.accepted, []
     )
     next.decided.skipRollback += choice.skipped
+    next.without.add(choice.without)
     (next.run, next.seen, next.consent.confirmsAll) = (state.runID, choice.mark, true)
     return next
   }

@@ -165,7 +165,7 @@ package struct RewindTrial {
     return screen
   }
 
-  /// The printed commands that go on. The operator wants the correction, gives up only a host that is gone for good, and vouches for
+  /// The printed commands that go on. The operator wants the correction, gives up only a host that is gone or removed, and vouches for
   /// no action that may not have run.
   private func ways(on screen: PrintedScreen) throws -> [RewindCommand] {
     let isUnverified =
@@ -174,7 +174,7 @@ package struct RewindTrial {
     let gone = isOutageFinal ? venue.hosts.world.withLock { $0.unreachable } : nil
     return try
       (screen.commands("resume") + screen.commands("rollback").filter { $0.has("--without") })
-      .filter { $0.hosts(of: "--without").allSatisfy { $0 == gone } }
+      .filter { $0.hosts(of: "--without").allSatisfy { $0 == gone || !file.hosts.contains($0) } }
       .filter { (!$0.has("--accept") || !isUnverified) && !$0.has("--original") }
   }
 

@@ -37,12 +37,17 @@ struct ActionList {
   private var links: Markup {
     let words = view.words
     var links: [Markup] = []
-    if view.available.contains(.resume),
+    if InputCorrection.applies(to: view.summary, view.state),
       view.reader.roles.isSuperset(of: InputCorrection.roles),
-      !view.state.plan.inputs.isEmpty
+      !view.state.plan.inputs.isEmpty || view.state.corrections.editPassedOver != nil
+        || view.state.isDeadEnd
     {
+      let label: String =
+        view.state.plan.inputs.isEmpty
+        ? words("Use an edit…", "Utiliser une modification…")
+        : words("Correct an input…", "Corriger un paramètre…")
       links.append(
-        "<a class=\"button\" href=\"\(Markup.address("run", view.run, "inputs"))\">\(words("Correct an input…", "Corriger un paramètre…"))</a>"
+        "<a class=\"button\" href=\"\(Markup.address("run", view.run, "inputs"))\">\(label)</a>"
       )
     }
     if view.reader.roles.contains(.start), view.summary.owner == nil {
