@@ -1,4 +1,8 @@
-"""What a unit's log and its ending say about its tests."""
+"""What a unit's log and its ending say about its tests.
+
+The log is read because the frameworks write their XML reports only at the end. A unit that crashes
+or times out leaves none.
+"""
 
 import os
 import re
@@ -48,7 +52,7 @@ def read_result(unit: Unit, ending: Ending, log: Path, wall: float, processor: f
     lines = log.read_text(errors="replace").splitlines() if log.exists() else []
     reports = [] if unit.is_one_test else lines
     tests = [found for line in reports if (found := TEST_ENDED.search(line))]
-    skips = [line for line in reports if TEST_SKIPPED.match(line)]
+    skips = [line for line in reports if TEST_SKIPPED.search(line)]
     failed = sum(test[2] == "failed" for test in tests)
     passed = len(tests) - failed
 

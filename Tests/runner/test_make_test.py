@@ -37,6 +37,12 @@ def test_an_unexpected_skip_fails_only_where_forbidden(repository, reason, no_sk
     assert repository.summary(".ci/test", "ATests", REPRISE_NO_SKIPS=no_skips) == summary
 
 
+def test_a_skip_counts_after_an_unfinished_line_of_output(repository):
+    repository.suite("M.ATests", "pass a; printf 'half a line'; echo '➜ Test b() skipped.'")
+    summary = repository.summary(".ci/test", "ATests", REPRISE_NO_SKIPS="1")
+    assert summary == "1: 1 passed, 1 failed, 0 skipped"
+
+
 def test_a_crash_is_a_failure_and_so_is_running_no_test(repository):
     repository.suite("M.CrashTests", "pass a; echo Illegal instruction; kill -KILL $$")
     repository.suite("M.EmptyTests", ":")
