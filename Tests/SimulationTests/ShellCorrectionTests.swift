@@ -24,6 +24,7 @@ struct ShellCorrectionTests {
     "go() {\n  cat <<X\nOLD\nX\n}", "inner() { echo OLD; }\ngo() { inner; }",
     "name=OLD\ngo() { echo $name; }", "base=OLD\nname=$base/x\ngo() { echo ${name}; }",
     "stop_db() { echo OLD; }\ngo() { \"stop_$1\"; }",
+    "go() {\n  cat <<X\n}\nOLD\nX\n}", "name='a;\nOLD'\ngo() { echo $name; }",
   ])
   func aDefinitionCountsWhereItIsUsed(shell: String) {
     #expect(reaches("go", shell: shell))
@@ -36,7 +37,10 @@ struct ShellCorrectionTests {
     "a=1; export B=OLD",
     "f() { true; }; export B=OLD",
     "f() { true; }; export B=OLD\ng() {\n  true\n}", "do-it() { echo OLD; }",
-    "setup() { cd /OLD; }\nsetup", "f() {\n  cat <<X\n}\nOLD\nX\n}",
+    "setup() { cd /OLD; }\nsetup",
+    "export A='\nb=OLD\n'", "export A='\n# OLD\n'", "DB=OLD . ./settings", "true; set -a\nDB=OLD",
+    "f() if true; then :; fi\nexport B=OLD\n{ a=1; }", "f() { true; } > /OLD", "PATH+=:/OLD",
+    "web() { echo OLD; }\ndo-it() { $1; }",
   ])
   func theRestCountsForAllCode(shell: String) {
     #expect(reaches("psql", shell: shell))

@@ -9,11 +9,6 @@ struct ShellDefinitions {
     let names: [String]
     let text: String
     let words: Set<String>
-
-    init(_ names: [String], _ lines: ArraySlice<Substring>) {
-      (self.names, text) = (names, lines.joined(separator: "\n"))
-      words = SecretFlow.words(of: text)
-    }
   }
 
   /// Stands for the rest among `words(editedIn:)`.
@@ -29,24 +24,24 @@ struct ShellDefinitions {
   private static let inherited: Set<String> = ["PATH", "HOME", "IFS", "TZ", "LANG", "LC_ALL"]
 
   init(_ table: NameTable) {
-    var lines = table.shell.utf8.split(separator: 10, omittingEmptySubsequences: false)
-      .map { Substring($0) }[...]
-    while let line = lines.first {
-      let (names, count) = Self.definition(at: lines, texts: table.shellTexts ?? []) ?? ([], 1)
-      if let first = line.first(where: { !$0.isWhitespace }), first != "#" {
-        for name in names.unlessEmpty ?? [Self.rest] {
-          positions[name, default: []].append(pieces.count)
-        }
-        let piece = Piece(names, lines.prefix(count))
-        if Self.function(in: line) != nil {
-          hasFunctions = true
-          if ComputedCalls.occur(in: piece.text) { dispatchers.insert(pieces.count) }
-        }
-        pieces.append(piece)
+    let bytes = Array(table.shell.utf8)
+    let ends = ShellCode(table.shell).lineEnds
+    for (start, end) in zip([0] + ends, ends + [bytes.count]) {
+      let line = bytes[start..<end].dropLast(bytes[start..<end].last == 0x0A ? 1 : 0)
+      let text = String(decoding: line, as: UTF8.self)
+      guard let first = text.first(where: { !$0.isWhitespace }), first != "#" else { continue }
+      let code = ShellCode(text)
+      let names = Self.names(definedBy: Array(line), code)
+      for name in names.unlessEmpty ?? [Self.rest] {
+        positions[name, default: []].append(pieces.count)
       }
-      lines = lines.dropFirst(count)
+      if !code.functions.isEmpty {
+        hasFunctions = true
+        if code.callsAnything { dispatchers.insert(pieces.count) }
+      }
+      pieces.append(Piece(names: names, text: text, words: SecretFlow.words(of: text)))
     }
-    if pieces.contains(where: { $0.names.isEmpty && Self.exportsAll($0.text) }) {
+    if pieces.contains(where: { $0.names.isEmpty && Self.exportsAll($0) }) {
       positions[Self.rest] = Array(pieces.indices)
     }
   }
@@ -64,7 +59,7 @@ struct ShellDefinitions {
       }
     }
     if !found.isDisjoint(with: dispatchers)
-      || hasFunctions && codes.contains(where: { $0.isShell && ComputedCalls.occur(in: $0.text) })
+      || hasFunctions && codes.contains(where: { $0.isShell && ShellCode($0.text).callsAnything })
     {
       found = Set(pieces.indices)
     }
@@ -79,80 +74,21 @@ struct ShellDefinitions {
       + (text(reachedBy: []) == other.text(reachedBy: []) ? [] : [Self.rest])
   }
 
-  private static func exportsAll(_ line: String) -> Bool {
-    line.hasPrefix("set ")
-      && line.split(separator: " ").contains {
-        $0 == "allexport" || $0.first == "-" && $0.contains("a")
-      }
-  }
-
-  /// What the first line begins to define, and how many lines that takes.
-  private static func definition(at lines: ArraySlice<Substring>, texts: [String])
-    -> (names: [String], count: Int)?
-  {
-    guard let line = lines.first, line.utf8.first.map(isWordByte) == true else { return nil }
-    if let name = function(in: line) {
-      return functions(within: line).map { ($0, 1) }
-        ?? length(ofFunctionAt: lines).map { ([name], $0) }
-    }
-    if let name = texts.first(where: { line.hasPrefix($0 + "='") }) {
-      return length(ofTextAt: lines).map { ([name], $0) }
-    }
-    let assigned = line.split(separator: " ").compactMap { name(before: "=", in: $0) }
-    let isPlain = name(before: "=", in: line) != nil && !line.contains(";")
-    return isPlain && inherited.isDisjoint(with: assigned) ? (assigned, 1) : nil
-  }
-
-  private static func function(in line: Substring) -> String? {
-    guard line.hasPrefix("function ") else { return name(before: "(", in: line) }
-    let head = line.dropFirst("function ".count)
-    return name(before: "(", in: head) ?? name(before: "{", in: head)
-  }
-
-  /// Nil unless the line consists of whole functions.
-  private static func functions(within line: Substring) -> [String]? {
-    var (names, rest) = ([String](), line)
-    while !rest.isEmpty, rest.first != "#" {
-      var depth = 0
-      let end = rest.firstIndex { character in
-        depth += character == "{" ? 1 : character == "}" ? -1 : 0
-        return character == "}" && depth == 0
-      }
-      guard let name = function(in: rest), let end else { return nil }
+  /// Empty unless the line begins at the margin, and has nothing but functions, plain variables and a comment.
+  private static func names(definedBy line: [UInt8], _ code: ShellCode) -> [String] {
+    let definitions = code.assignments + code.functions.map { (name: $0.name, range: $0.range) }
+    var (names, position) = ([String](), 0)
+    for (name, range) in definitions.sorted(by: { $0.range.lowerBound < $1.range.lowerBound })
+    where range.lowerBound == position && name.utf8.allSatisfy(isWordByte) {
       names.append(name)
-      rest = rest[end...].dropFirst().drop { $0 == ";" || $0.isWhitespace }
+      position = line[range.upperBound...].firstIndex { !" \t;".utf8.contains($0) } ?? line.count
     }
-    return names
+    let isWhole = position == line.count || line[position] == UInt8(ascii: "#")
+    return isWhole && inherited.isDisjoint(with: names) ? names : []
   }
 
-  /// It ends with a bracket at the margin.
-  private static func length(ofFunctionAt lines: ArraySlice<Substring>) -> Int? {
-    let head = (lines.first ?? "").filter { !$0.isWhitespace }
-    let body = lines.dropFirst()
-    guard let end = body.firstIndex(where: { $0 == "}" || $0 == ")" || function(in: $0) != nil }),
-      body[end].count == 1, !head.contains(";}")
-    else { return nil }
-    return end - lines.startIndex + 1
-  }
-
-  /// The quoted text of a `shell NAME from FILE`, in which a quote is `'\''`.
-  private static func length(ofTextAt lines: ArraySlice<Substring>) -> Int? {
-    var isOpen = false
-    for (number, line) in lines.enumerated() {
-      var isEscaped = false
-      for byte in line.utf8 {
-        if byte == UInt8(ascii: "'"), !isEscaped { isOpen.toggle() }
-        isEscaped = !isOpen && byte == UInt8(ascii: "\\")
-      }
-      if !isOpen { return number + 1 }
-    }
-    return nil
-  }
-
-  private static func name(before mark: String, in text: Substring) -> String? {
-    let name = Substring(text.utf8.prefix(while: isWordByte))
-    return !name.isEmpty && text[name.endIndex...].drop { $0 == " " }.hasPrefix(mark)
-      ? String(name) : nil
+  private static func exportsAll(_ piece: Piece) -> Bool {
+    piece.words.contains("set") && piece.text.contains(/set ([^\n;]* )?(-\w*a|allexport)/)
   }
 }
 

@@ -24,6 +24,7 @@ struct PipelineFinder {
   private var levels: [Level] = [Level()]
 
   var depth: Int { levels.count }
+  var isInCode: Bool { level.isCode }
 
   private var level: Level {
     get { levels[levels.count - 1] }

@@ -27,6 +27,12 @@ package struct ShellCode: Sendable {
   package var bashSyntax: BashSyntax?
   /// Whether `eval`, `source` or `.` may set any name.
   package var setsAnything = false
+  /// Whether `eval`, or a computed name such as `"${1}_deploy"`, may call any function.
+  package var callsAnything: Bool = false
+  /// The offset after each line break that is outside all quotes, brackets, here-documents and `case` commands.
+  package var lineEnds: [Int] = []
+  /// The `NAME=VALUE` words that are outside these too.
+  package var assignments: [(name: String, range: Range<Int>)] = []
   /// The functions that it declares, inner ones before those around them.
   package var functions: [Function] = []
   /// The first word of each command. Collected only with `wantsCommands`.

@@ -81,6 +81,8 @@ struct ShellScanner {
         index += 1
         readHereDocuments()
         if position.isInBrackets { continue }
+        let isBeforeBody = announced != nil && (peek() == UInt8(ascii: "{") || peek() == UInt8(ascii: "("))
+        if depth == 1, braces == 0, !isBeforeBody { found.lineEnds.append(index) }
         pipelines.endLine()
         position = Position()
       case UInt8(ascii: "\\") where peek(1) == 0x0A: index += 2
@@ -169,6 +171,7 @@ struct ShellScanner {
       if peek() == UInt8(ascii: "(") { noteBash("an array", at: start) }
       if bytes[index - 2] == UInt8(ascii: "+") { noteBash("`+=`", at: index - 2) }
       assignedValue()
+      if depth == 1, braces == 0 { found.assignments.append((name, start..<index)) }
       pipelines.take(start..<index)
       return false
     }
@@ -225,11 +228,14 @@ struct ShellScanner {
 
   private mutating func command(_ text: String?, from start: Int, _ position: inout Position) {
     guard let text else {
+      let word = String(decoding: bytes[start..<index], as: UTF8.self)
+      if pipelines.isInCode, ["$", "`", "eval"].contains(where: { word.contains($0) }) { found.callsAnything = true }
       position.isCommand = false
       return
     }
     if isFollowedByParentheses { return announce(text, from: start) }
     if text == "eval" || text == "source" || text == "." { found.setsAnything = true }
+    if text == "eval" { found.callsAnything = true }
     if wantsCommands {
       let isOutside = enclosures == 0 && openFunctions.isEmpty && announced == nil
       found.commands.append(.init(name: text, offset: start, isOutside: isOutside))
