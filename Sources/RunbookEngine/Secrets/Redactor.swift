@@ -516,28 +516,3 @@ struct PatternMatcher: Sendable {
     }
   }
 }
-
-/// The part of a base64 text that depends on nothing but the value.
-enum Base64 {
-  static let alphabet = Array(
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
-
-  /// - Parameter alignment: how many bytes precede the value in its first group of three.
-  static func core(of value: [UInt8], alignment: Int) -> [UInt8] {
-    let padded = [UInt8](repeating: 0, count: alignment) + value
-    var text: [UInt8] = []
-    var bits: UInt32 = 0
-    var count = 0
-    for byte in padded {
-      bits = bits << 8 | UInt32(byte)
-      count += 8
-      while count >= 6 {
-        count -= 6
-        text.append(alphabet[Int(bits >> UInt32(count)) & 63])
-      }
-      bits &= (1 << UInt32(count)) - 1
-    }
-    // Drop the characters that also hold bits of the preceding bytes.
-    return Array(text.dropFirst((alignment * 8 + 5) / 6))
-  }
-}

@@ -37,17 +37,7 @@ struct ReportSummary {
     let shared = zip(from, to).prefix { $0 == $1 }.count
     guard !from[shared...].contains("..") else { return (path, nil) }
     let parents = String(repeating: "../", count: from.count - shared)
-    return (path, parents + to[shared...].map(Self.percentEncoded).joined(separator: "/"))
-  }
-
-  private static func percentEncoded(_ name: Substring) -> String {
-    name.utf8.map { byte -> String in
-      let character = Character(Unicode.Scalar(byte))
-      if byte < 0x80, character.isLetter || character.isNumber || "-._".contains(character) {
-        return String(character)
-      }
-      return (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-    }.joined()
+    return (path, parents + to[shared...].map { $0.percentEncoded() }.joined(separator: "/"))
   }
 
   private var names: [String] { report.summary ?? [] }

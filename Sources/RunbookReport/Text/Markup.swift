@@ -86,24 +86,10 @@ extension Markup {
   }
 
   private static func address(_ path: [String], _ query: [(String, String)]) -> String {
-    func encoded(_ text: String) -> String {
-      var result = ""
-      for byte in text.utf8 {
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-          UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"),
-          UInt8(ascii: "."):
-          result.unicodeScalars.append(Unicode.Scalar(byte))
-        default:
-          result += (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-        }
-      }
-      return result
-    }
     let query = query.filter { !$0.1.isEmpty }
-    let place = path.isEmpty ? "/" : path.map { "/" + encoded($0) }.joined()
+    let place = path.isEmpty ? "/" : path.map { "/" + $0.percentEncoded() }.joined()
     return root.get() + place + (query.isEmpty ? "" : "?")
-      + query.map { encoded($0.0) + "=" + encoded($0.1) }.joined(separator: "&")
+      + query.map { "\($0.0.percentEncoded())=\($0.1.percentEncoded())" }.joined(separator: "&")
   }
 
   /// A state's coloured sign, with a label for screen readers.

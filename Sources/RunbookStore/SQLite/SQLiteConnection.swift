@@ -140,16 +140,7 @@ final class SQLiteConnection: Sendable {
   }
 
   private static func immutableURI(of path: String) -> String {
-    var address = "file:"
-    for byte in path.utf8 {
-      let isPlain =
-        byte == UInt8(ascii: "/") || byte == UInt8(ascii: ".") || byte == UInt8(ascii: "-")
-        || Character(Unicode.Scalar(byte)).isLetter && byte < 0x80
-        || Character(Unicode.Scalar(byte)).isNumber && byte < 0x80
-      let digits = String(byte, radix: 16)
-      address += isPlain ? String(Unicode.Scalar(byte)) : "%" + (byte < 16 ? "0" : "") + digits
-    }
-    return address + "?immutable=1"
+    "file:" + path.percentEncoded(keeping: "/") + "?immutable=1"
   }
 
   private static func size(of path: String) -> Int {

@@ -1,3 +1,5 @@
+import RunbookPlan
+
 /// Converts between a path and a URI such as `file:///srv/my%20runbooks/x.runbook`.
 enum FileAddress {
   /// Returns nil if the URI is not a file, for example a document that was never saved.
@@ -21,15 +23,5 @@ enum FileAddress {
     return String(decoding: bytes, as: UTF8.self)
   }
 
-  static func text(_ path: String) -> String {
-    let plain = Set("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~/".utf8)
-    return path.utf8.reduce(into: "file://") { text, byte in
-      if plain.contains(byte) {
-        text.unicodeScalars.append(Unicode.Scalar(byte))
-      } else {
-        let digits = String(byte, radix: 16, uppercase: true)
-        text += "%" + (digits.count == 1 ? "0" : "") + digits
-      }
-    }
-  }
+  static func text(_ path: String) -> String { "file://" + path.percentEncoded(keeping: "~/") }
 }
