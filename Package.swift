@@ -73,7 +73,7 @@ let program: [Target] = [
   library("RunbookSystem", ["CCrypto", "CSpawn"]),
   library("RunbookStore", ["CSQLite"]),
   library("RunbookTransport", ["CLibSSH2", "CSpawn", "CCrypto", logging]),
-  library("RunbookApp", ["CYAML", logging]),
+  library("RunbookApp", ["CSpawn", "CYAML", logging]),
   library("RunbookDrafting", ["CCommonMark"]),
   library("RunbookWeb", [.product(name: "Hummingbird", package: "hummingbird"), logging]),
   library("RunbookTrial"),

@@ -6,9 +6,11 @@
 #include <sys/epoll.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <time.h>
 
 int posix_spawn_file_actions_addchdir_np(posix_spawn_file_actions_t *, const char *);
 int prlimit(pid_t, int, const struct rlimit *, struct rlimit *);
+char *strptime(const char *, const char *, struct tm *);
 
 static inline int set_dumpable(int is_dumpable) {
   return prctl(PR_SET_DUMPABLE, is_dumpable, 0, 0, 0);

@@ -1,4 +1,5 @@
-import FoundationEssentials
+import CSpawn
+import Glibc
 import RunbookCore
 
 /// What a receiver's response means for the message.
@@ -41,16 +42,10 @@ struct WebhookResponse: Sendable {
   /// Reads the three formats of RFC 9110: `Sun, 06 Nov 1994 08:49:37 GMT`,
   /// `Sunday, 06-Nov-94 08:49:37 GMT` and `Sun Nov  6 08:49:37 1994`.
   private static func seconds(ofDate text: String) -> Double? {
-    let months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(separator: " ")
-    let words = text.split { " ,-".contains($0) }
-    let numbers = words.compactMap { UInt16($0) }.map(Int.init)
-    let time = words.first { $0.contains(":") }?.split(separator: ":").compactMap { UInt8($0) }
-    guard numbers.count == 2, let time, time.count == 3,
-      let month = months.firstIndex(where: words.contains)
-    else { return nil }
-    let components = DateComponents(
-      timeZone: .gmt, year: numbers[1] < 100 ? 2000 + numbers[1] : numbers[1], month: month + 1,
-      day: numbers[0], hour: Int(time[0]), minute: Int(time[1]), second: Int(time[2]))
-    return Calendar(identifier: .gregorian).date(from: components)?.timeIntervalSince1970
+    for format in ["%a, %d %b %Y %T", "%a, %d-%b-%y %T", "%a %b %d %T %Y"] {
+      var parts = tm()
+      if strptime(text, format, &parts) != nil { return Double(timegm(&parts)) }
+    }
+    return nil
   }
 }
