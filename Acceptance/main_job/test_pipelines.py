@@ -55,6 +55,31 @@ EVERY_SHELL = [
     ("true | sleep 600 & echo waiting; kill $!; wait", "waiting"),
     ("echo a | sleep 600 & kill $!; wait; echo ended", "ended"),
     ("f() (set -x; echo a | cat); f 2>&1 | grep -c 'reprise_\\|_d=' || :", "0"),
+    # Code that is handed to a shell has the rule too.
+    ("env A=1 /bin/sh -c 'cat missing | gzip > out'", FAILS),
+    ('f=missing; timeout 60 bash -o nounset -ec "cat \\"$f\\" | gzip > out" name', FAILS),
+    ("f=missing; sh -c 'cat '$f' | gzip > out.'$f", FAILS),
+    ("sh -c \"sh -c 'cat missing | gzip > out'\"", FAILS),
+    ('x=`sh -c "cat missing | cat"`', FAILS),
+    ("echo missing | xargs -I{} sh -c 'cat {} | gzip > out'", FAILS),
+    ("env bash <<'END'\ncat missing | gzip > out\nEND", FAILS),
+    ("f=missing; sh -s <<END\ncat $f | gzip > out\nEND", FAILS),
+    ('sh <<END | cat\nx=a; yes "\\$x\\"" | sh -c "head -n 1 | cat"\nEND', 'a"'),
+    ("sh -c cat <<END\na | b\nEND", "a | b"),
+    ("tee ./su <<END\na | b\nEND", "a | b"),
+    ("eval 'cat missing | gzip' > out", FAILS),
+    ("(trap 'cat missing | cat || echo failed' EXIT)", "failed"),
+    ("(trap 'echo $? | cat' EXIT; exit 3) || echo $?", "3\n3"),
+    ("sh -c 'yes $0 | head -n 1' a | sh -c \"tr a b | awk '{ print \\$1 }'\"", "b"),
+    ("exec 7> seven; f() { cat >&7; }; eval 'echo a | f'; cat seven", "a"),
+    ("eval 'echo a | head -n' 1", "a"),
+    ('x="echo a; echo b"; sh -c "$x | tr ab cd"', "a\nd"),
+    ("echo a | xargs -I _ sh -c 'echo _ | cat'", "a"),
+    ("echo sh -c 'a | b'", "sh -c a | b"),
+    ("sh -c 'echo \"$0\"' 'a | b'", "a | b"),
+    ("ssh() { shift; sh -c \"$*\"; }; ssh db sh -c 'true; echo a | cat'", "a"),
+    ("su() { sh -c \"$3\"; }; su app -c 'cat missing | gzip > out'", FAILS),
+    ("runuser() { echo \"$6\"; }; runuser -u app -- query -c 'a | b'", "a | b"),
 ]
 BASH = [
     ("n=$LINENO; true |\n  cat\necho $((LINENO - n)) | cat", "2"),
@@ -64,11 +89,15 @@ BASH = [
     ("set +o pipefail; false | cat; echo ok", "ok"),
     ("f() { set +o pipefail; }; false | cat", FAILS),
     ('shopt -s lastpipe; echo a | read -r x; echo "$x"', "a"),
+    ("shopt -s lastpipe; cat missing | while read -r x; do :; done", FAILS),
+    ("shopt -s lastpipe; cat missing | gzip > out", FAILS),
+    ('shopt -s lastpipe; yes | head -n 1; echo a | read -r x; echo "$x"', "y\na"),
     ("shopt -s extglob\ncase b.x in @(a|b).x|c) echo @(big|no) | cat ;; esac", "big"),
     ("if [[ a =~ (a|b) ]] then cat missing |& cat; fi", FAILS),
     ('f() { false | cat; }; export -f f; bash -c "f || echo failed"', "failed"),
     ("TIMEFORMAT=timed; time -p true | cat; { time echo a | cat > out; } 2>&1", "timed"),
     ("TMOUT=0.01; { sleep 0.1; echo a; } | cat", "a"),
+    ("readonly TMOUT=0.000001; for n in 1 2 3 4 5; do true | cat; done; echo ok", "ok"),
     ("coproc job { echo a | tr a b > out; }; wait; cat out", "b"),
     ("sleep 600 & jobs -p | wc -l; kill $!", "1"),
 ]
@@ -122,3 +151,11 @@ def test_the_rule_holds_for_every_piece_of_code(desk, before):
     desk.write("work", before.replace("HERE", str(desk.runbooks)) + drop)
     desk.reprise("run", "work", status=65 if before.startswith("secret") else 1)
     assert data.read_text() == "rows\n"
+
+
+def test_exec_has_the_rule_or_refuses(desk):
+    (host,) = desk.add_hosts("db")
+    command = ("exec", "--inventory=runbooks/hosts.txt", *desk.login, "db", "--")
+    desk.reprise(*command, "sh", "-c", "cat missing | gzip > out", status=1)
+    desk.reprise(*command, "touch ran; x=`echo \\`cat missing | cat\\``", status=64)
+    assert not (host.home / "ran").exists()

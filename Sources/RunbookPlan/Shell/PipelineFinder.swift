@@ -25,6 +25,7 @@ struct PipelineFinder {
 
   var depth: Int { levels.count }
   var isInCode: Bool { level.isCode }
+  var isLenient: Bool { level.isLenient }
 
   private var level: Level {
     get { levels[levels.count - 1] }

@@ -19,6 +19,8 @@ package struct ShellCode: Sendable {
   var pipelines: [Pipeline] = []
   /// The starts of those that it can't.
   package var obscurePipelines: [Int] = []
+  /// The words and here-documents with a `|` that it has a shell run.
+  var nested: [NestedCode] = []
   /// Whether it has bash run a pipeline's last command in the main process.
   var setsLastPipe: Bool = false
   /// The file descriptors that its redirections name.
@@ -55,11 +57,22 @@ package struct ShellCode: Sendable {
   package init(_ text: String, wantsCommands: Bool = false) {
     var scanner = ShellScanner(Array(text.utf8))
     scanner.wantsCommands = wantsCommands
+    scanner.wantsNestedCode = text.hasByte { $0 == UInt8(ascii: "|") }
     scanner.run()
     self = scanner.found
     pipelines = scanner.pipelines.found
     obscurePipelines += pipelines.filter { $0.stages.count > StrictPipelines.mostStages }.map(\.range.lowerBound)
+    for code in nested {
+      guard let word = QuotedWord(code.range, in: scanner.bytes, quoting: code.quoting) else { continue }
+      let inner: ShellCode = ShellCode(word.text)
+      if !inner.obscurePipelines.isEmpty || code.losesEscapes && !inner.pipelines.isEmpty {
+        obscurePipelines.append(code.range.lowerBound)
+      }
+    }
   }
+
+  /// For each pipeline whose status `StrictPipelines` may change: the commands that it joins.
+  package var pipelineStages: [[Range<Int>]] { pipelines.map(\.stages) }
 
   init() {}
 

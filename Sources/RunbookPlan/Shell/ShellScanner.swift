@@ -7,6 +7,8 @@ struct ShellScanner {
     var delimiter: [UInt8]
     var isQuoted: Bool
     var stripsTabs: Bool
+    /// The shell that reads it as code, if any.
+    var runner: NestedCode.Runner?
   }
 
   let bytes: [UInt8]
@@ -18,6 +20,7 @@ struct ShellScanner {
   var pipelines = PipelineFinder()
   var hereDocuments: [HereDocument] = []
   var wantsCommands = false
+  var wantsNestedCode: Bool = false
   /// Functions whose body is being read, outermost first, each with the brace depth of its body.
   var openFunctions: [(name: String, start: Int, braces: Int)] = []
   /// A function whose body comes next.
@@ -54,6 +57,7 @@ struct ShellScanner {
     var isInBrackets = false
     /// Nil for a compound command, and for a name that is quoted or expanded.
     var command: String?
+    var nesting: NestedCodeFinder = NestedCodeFinder()
   }
 
   /// - Parameter isCode: false for the words of an array or a pattern, which look like commands.
@@ -98,7 +102,12 @@ struct ShellScanner {
           return
         }
       case UInt8(ascii: "<"), UInt8(ascii: ">"):
+        let documents = hereDocuments.count
         redirect(isInBrackets: position.isInBrackets)
+        // With a number before it, the document is not the standard input.
+        if hereDocuments.count > documents, !pipelines.isLenient, start > 0, !isDigit(bytes[start - 1]) {
+          hereDocuments[documents].runner = position.nesting.runnerOfInput
+        }
         pipelines.take(start..<index)
       default:
         if word(&position, until: end, floor: floor) { return }
@@ -187,6 +196,7 @@ struct ShellScanner {
     guard position.isCommand else {
       noteBash(argument: text, of: position.command, at: start)
       argument(text, from: start, &position)
+      noteNestedCode(text, from: start, &position)
       return false
     }
     noteBash(command: text, at: start)
@@ -221,7 +231,9 @@ struct ShellScanner {
       skipBlanks()
       if let name = scanWord() { announce(name, from: start) }
     case "[[": position = Position(isCommand: false, isInBrackets: true)
-    default: command(text, from: start, &position)
+    default:
+      command(text, from: start, &position)
+      if !position.isCommand { noteNestedCode(text, from: start, &position) }
     }
     return false
   }
@@ -250,6 +262,23 @@ struct ShellScanner {
     if let name = position.builtin?.assigned(by: written).flatMap(plainName) {
       found.assigned.append(name)
     }
+  }
+
+  private mutating func noteNestedCode(_ text: String?, from start: Int, _ position: inout Position) {
+    guard wantsNestedCode, var code = position.nesting.take(text, start..<index, in: bytes),
+      bytes[code.range].contains(UInt8(ascii: "|")), !pipelines.isLenient,
+      position.command != "eval" || isAfterLastWord
+    else { return }
+    code.losesEscapes = isInBackticks && Self.unescaped(bytes[code.range]).count < code.range.count
+    found.nested.append(code)
+  }
+
+  /// `eval` joins its words, so only a single one is code by itself.
+  private var isAfterLastWord: Bool {
+    let rest: ArraySlice<UInt8> = bytes[index..<limit].drop { $0 == 0x20 || $0 == 0x09 }
+    guard let next = rest.first else { return true }
+    return endsWord(next) || next == UInt8(ascii: "#") || next == UInt8(ascii: "`") && isInBackticks
+      || rest.starts(with: "2>".utf8)
   }
 
   // MARK: - Bytes
@@ -447,6 +476,12 @@ extension ShellScanner {
           break
         }
       }
+      if let runner = document.runner, bytes[start..<end].contains(UInt8(ascii: "|")) {
+        found.nested.append(
+          NestedCode(
+            range: start..<end, runner: runner, quoting: document.isQuoted ? .verbatim : .document,
+            losesEscapes: isInBackticks && (!document.isQuoted || bytes[start..<end].contains(UInt8(ascii: "\\")))))
+      }
       if document.isQuoted { continue }
       let (after, outerLimit) = (index, limit)
       (index, limit) = (start, end)
@@ -518,7 +553,7 @@ extension ShellScanner {
   }
 
   /// Advances in text where `$` and backticks expand but quotes have no meaning.
-  private mutating func expandable(_ byte: UInt8) {
+  mutating func expandable(_ byte: UInt8) {
     switch byte {
     case UInt8(ascii: "\\"): index = min(index + 2, limit)
     case UInt8(ascii: "$"): dollar(isQuoted: true)

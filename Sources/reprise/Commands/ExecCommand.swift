@@ -93,6 +93,11 @@ struct ExecCommand: Command {
       hosts: words.joined(separator: ","),
       code: command.count == 1 ? command[0] : command.map(ShellQuoting.word).joined(separator: " "),
       batchSize: by, user: user, timeout: timeout)
+    guard ShellCode(asked.code).obscurePipelines.isEmpty else {
+      throw CommandError.usage(
+        "a pipeline would succeed even if a command before its `|` fails; nothing was run",
+        help: "write `$(…)` instead of backticks, or split the pipeline")
+    }
     let (overrides, hosts) = (
       try override.safeguards(of: "exec"), self.environment.completing(self.hosts)
     )

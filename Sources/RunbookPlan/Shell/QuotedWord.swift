@@ -1,0 +1,66 @@
+/// A shell word or here-document without its quotes, which knows where each of its bytes is written.
+struct QuotedWord {
+  /// Stands for an expansion, whose value is known only on the host.
+  static let unknown: UInt8 = 0x01
+
+  enum Quoting: Sendable {
+    case bare, single, double
+    /// A here-document in which `$` expands, and one in which nothing does.
+    case document, verbatim
+  }
+
+  private var value: [UInt8] = []
+  private var places: [(range: Range<Int>, quoting: Quoting)] = []
+
+  var text: String { String(decoding: value, as: UTF8.self) }
+
+  /// Nil for a word with bash's `$'…'`.
+  init?(_ range: Range<Int>, in bytes: [UInt8], quoting initial: Quoting = .bare) {
+    var scanner: ShellScanner = ShellScanner(bytes)
+    (scanner.index, scanner.limit) = (range.lowerBound, range.upperBound)
+    var quoting: Quoting = initial
+    while let byte = scanner.peek() {
+      let (start, next): (Int, UInt8) = (scanner.index, scanner.peek(1) ?? 0)
+      var meant: UInt8? = byte
+      scanner.index += 1
+      switch (quoting, Unicode.Scalar(byte)) {
+      case (.bare, "'"): (quoting, meant) = (.single, nil)
+      case (.bare, "\""): (quoting, meant) = (.double, nil)
+      case (.single, "'"), (.double, "\""): (quoting, meant) = (.bare, nil)
+      case (.single, _), (.verbatim, _): break
+      case (.document, "\\") where next == UInt8(ascii: "\""): break
+      case (_, "\\") where next != 0 && (quoting == .bare || "$`\"\\\n".utf8.contains(next)):
+        scanner.index += 1
+        meant = next == 0x0A ? nil : next
+      case (.bare, "$") where next == UInt8(ascii: "'"): return nil
+      case (_, "$"), (_, "`"):
+        scanner.index = start
+        scanner.expandable(byte)
+        if scanner.index > start + 1 { meant = Self.unknown }
+      default: break
+      }
+      guard let meant else { continue }
+      value.append(meant)
+      places.append((start..<scanner.index, quoting))
+    }
+  }
+
+  /// What to add to the written word so that its value gains the insertion. A word needs no backslash for that, which
+  /// backticks would read differently.
+  func written(_ insertion: CodeInsertion) -> CodeInsertion {
+    let isAtEnd: Bool = insertion.offset >= places.count
+    let (range, quoting) = places[min(insertion.offset, places.count - 1)]
+    let inSingleQuotes: String = insertion.text.split(
+      separator: "'", omittingEmptySubsequences: false
+    ).joined(separator: #"'"'"'"#)
+    let text: String =
+      switch quoting {
+      case .verbatim: insertion.text
+      case .document: insertion.text.map { "$`\\".contains($0) ? "\\\($0)" : "\($0)" }.joined()
+      case .single: inSingleQuotes
+      case .bare: "'" + inSingleQuotes + "'"
+      case .double: "\"'" + inSingleQuotes + "'\""
+      }
+    return CodeInsertion(offset: isAtEnd ? range.upperBound : range.lowerBound, text: text)
+  }
+}
