@@ -20,7 +20,10 @@ import Testing
 
   private let bash: String = #"shell is "bash""#
 
-  @Test(arguments: [#"x=`a \`b | c\` d`"#, "#!/bin/zsh -e\ndump | gzip"])
+  @Test(arguments: [
+    #"x=`a \`b | c\` d`"#, "#!/bin/zsh -e\ndump | gzip",
+    #"sh -c 'x=`a \`b | c\` d`'"#, #"x=`sh -c "a \$1 | b"`"#,
+  ])
   func aPipelineThatCannotBeCheckedIsRefused(_ code: String) {
     #expect(codes(running(code)) == [.uncheckedPipeline])
   }
@@ -50,6 +53,30 @@ import Testing
   func anInterpreterLineLosesErrexit(_ code: String) {
     #expect(codes(running(code)) == [.lostErrexit])
     #expect(codes(running(code), site: bash) == [.lostErrexit])
+  }
+
+  @Test(arguments: [
+    "grep a log | wc -l", #"count="$(ps | grep a | sort | wc -l)""#, "count=`sudo pgrep a | wc -l`",
+    "if diff a b | grep -q port; then restart; fi",
+  ])
+  func anAnswerThatWouldFailItsPipelineIsPointedOut(_ code: String) {
+    #expect(codes(running(code)) == [.answerAsFailure])
+  }
+
+  @Test(arguments: [
+    "{ grep a log || test $? = 1; } | wc -l", #"test "$(grep a log | wc -l)" = 0"#,
+    "count=$(grep a log | wc -l) || true", "grep a log | wc -l || exit", "diff a b | tee log",
+    "diff a b | grep port || true", "grep port config | cut -d= -f2", "wc -l log | grep 5",
+  ])
+  func aFailureThatMayBeMeantIsNot(_ code: String) {
+    #expect(codes(running(code)) == [])
+  }
+
+  @Test func aDenialMustSurviveAnEmptyListOfProcesses() {
+    let step: (String) -> String = { "step s { require \($0) says \"app\" }" }
+    #expect(codes(step("not `pgrep -a java`")) == [.answerAsFailure])
+    #expect(codes(step("not `pgrep -a java || test $? = 1`")) == [])
+    #expect(codes(step("`pgrep -a java`")) == [])
   }
 
   @Test func onlyASettingThatRunsCounts() {

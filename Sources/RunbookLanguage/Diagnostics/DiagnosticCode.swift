@@ -75,6 +75,7 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case uncheckedPipeline = "R340"
   case lostErrexit = "R341"
   case bashSyntax = "R342"
+  case answerAsFailure = "R343"
   case askForm = "R380"
   case lastingOutput = "R381"
   case badList = "R360"
@@ -378,6 +379,13 @@ extension DiagnosticCode {
     backup. Reprise can ensure that in sh and bash, for up to 60 commands. It can't between \
     backticks if an escape changes what the `|` joins, as in nested ones: write `$(…)` there. \
     In another shell, add `set -o pipefail`.
+    """,
+    .answerAsFailure:
+      """
+    `diff` exits with 1 if the files differ, and `grep` and `pgrep` do if they find nothing. Before \
+    a `|`, that fails the pipeline, and under `not … says` or `unless … says` it is inconclusive. \
+    Append `|| test $? = 1` to the command, which still lets a real error through. If a count \
+    of 0 is meant to fail, append `|| exit` to its pipeline.
     """,
     .lostErrexit:
       """

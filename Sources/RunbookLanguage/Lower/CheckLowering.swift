@@ -44,6 +44,7 @@ struct CheckLowering: FilePass {
       let role = syntax.isNegated ? CodeContext.Role.openGuard : role
       let lowered = codeLowering.lower(code, CodeContext(role: role, group: context.group))
       literalRules.checkText(says, "the text to match")
+      if says != nil, role == .openGuard { AnswerRules(scope: scope).checkDenial(code) }
       subject = .code(lowered, says: says.map { valueLowering.template($0, context) })
     case .tcp(let address):
       literalRules.checkAddress(address)

@@ -46,6 +46,7 @@ struct CodeLowering: FilePass {
     guard isShell else { return code }
     let shell = ShellCode(syntax.text, wantsCommands: wantsCommands || named != nil)
     ShellRules(scope: scope).check(code, shell, syntax, context.role)
+    AnswerRules(scope: scope).checkPipelines(shell, syntax)
     variableRules.checkReads(shell, syntax, context)
     guardRules.checkGuard(shell, syntax, context.role)
     if wantsCommands { guardRules.checkCalls(shell, syntax, context) }
