@@ -26,6 +26,8 @@ class HostsTest(ConfiguredTest):
         self.configure(f"inventory = prod.csv\ninput = base=live\n{prod}", staging, login + rest)
 
     def plain(self, *words, status=0):
+        if "input base" in (self.place.runbooks / "work.runbook").read_text():
+            words += ("--input=base=test",)
         return self.place.reprise("run", "work", *LOGIN, *words, status=status, warnings=True)
 
 
@@ -44,6 +46,15 @@ class ProtectedHosts(HostsTest):
         place.reprise("rollback", "work@")
         place.write("work", HOSTS + "step look on db { check `test $base` }")
         self.assertNotIn("warning", self.plain())
+
+    def test_a_forgotten_environment_brings_no_default_to_its_hosts(self):
+        said = self.place.reprise("run", "work", *LOGIN, status=64)
+        self.assertIn("add --environment prod", said)
+        self.assertEqual(self.acted(), [])
+        self.place.reprise("run", "work", *LOGIN, "--input=base=test")
+        self.place.write("work", HOSTS.replace('"test"', '"live"') + ACT)
+        self.place.reprise("run", "work", *LOGIN)
+        self.assertEqual(self.acted(), ["prod-1 test", "prod-1 live"])
 
     def test_an_inventory_that_only_ansible_reads(self):
         self.configure(f"inventory = runbooks/hosts.ini\n{FROZEN}", "inventory = staging.csv")

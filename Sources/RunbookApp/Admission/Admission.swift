@@ -121,6 +121,22 @@ package struct Admission: Sendable {
       reason: all.map(\.reason).joined(separator: "; "))
   }
 
+  /// Refuses to change an environment's hosts with another value than the one that it sets, unless the operator has typed that.
+  package func requireInputsOfHosts() throws(CommandError) {
+    guard let footprint, let runbook = footprint.runbook else { return }
+    for (other, hosts) in overlaps where other.offers(runbook) {
+      for input in footprint.plan.inputs where !footprint.binding.isOwn(input) {
+        guard let text = other.inputs[input.name],
+          input.value(of: text) != footprint.binding.inputs[input.name]
+        else { continue }
+        throw .usage(
+          "\(Self.words(hosts, of: other)), which sets another `\(input.name)` than this run would use",
+          help: "\(own == nil ? "add" : "use") --environment \(other.name), "
+            + "or choose the value with --input \(input.name)=VALUE")
+      }
+    }
+  }
+
   /// The hosts that would not get the inputs and secrets of their environment, or may lack its protection.
   package var warnings: [String] {
     let strangers: [String] = overlaps.map { other, hosts in

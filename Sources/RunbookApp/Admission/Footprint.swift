@@ -4,6 +4,7 @@ import RunbookLanguage
 /// The hosts that a run can change, to be compared with those of an environment.
 struct Footprint: Sendable {
   let plan: Plan
+  let binding: Binding
   private let hosts: [Host]
   /// Nil for `exec`.
   let runbook: String?
@@ -22,7 +23,7 @@ struct Footprint: Sendable {
         state.pool))
     // A local step may act on any of them through an API.
     let isOpenEnded = changes.contains { $0.group == nil }
-    self.plan = plan
+    (self.plan, self.binding) = (plan, binding)
     hosts = binding.hosts.filter { isOpenEnded || selected.contains($0.name) }
     self.runbook = binding.command == nil ? runbook : nil
     hasDeclaredInventory = inventory == nil
