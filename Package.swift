@@ -55,6 +55,7 @@ func test(_ name: String, _ dependencies: [Target.Dependency], exclude: [String]
 }
 
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
+let swiftSystem: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
 
 let program: [Target] = [
   .systemLibrary(name: "CLibSSH2", pkgConfig: "libssh2", providers: [.apt(["libssh2-1-dev"])]),
@@ -70,17 +71,17 @@ let program: [Target] = [
   library("RunbookEngine"),
   library("RunbookReport"),
   library("RunbookRehearsal"),
-  library("RunbookSystem", ["CCrypto", "CSpawn"]),
+  library("RunbookSystem", ["CCrypto", "CSpawn", swiftSystem]),
   library("RunbookStore", ["CSQLite"]),
-  library("RunbookTransport", ["CLibSSH2", "CSpawn", "CCrypto", logging]),
-  library("RunbookApp", ["CSpawn", "CYAML", logging]),
-  library("RunbookDrafting", ["CCommonMark"]),
+  library("RunbookTransport", ["CLibSSH2", "CSpawn", "CCrypto", logging, swiftSystem]),
+  library("RunbookApp", ["CSpawn", "CYAML", logging, swiftSystem]),
+  library("RunbookDrafting", ["CCommonMark", swiftSystem]),
   library("RunbookWeb", [.product(name: "Hummingbird", package: "hummingbird"), logging]),
   library("RunbookTrial"),
   .executableTarget(
     name: "reprise",
     dependencies: modules("RunbookDrafting", "RunbookWeb", "RunbookTrial") + [
-      .product(name: "ArgumentParser", package: "swift-argument-parser")
+      .product(name: "ArgumentParser", package: "swift-argument-parser"), swiftSystem,
     ]),
 ]
 
@@ -129,6 +130,7 @@ let package = Package(
   dependencies: [
     .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
+    .package(url: "https://github.com/apple/swift-system.git", from: "1.8.1"),
     .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
   ],
   targets: program + tools + tests.filter { onlyTests == nil || $0.name == onlyTests },

@@ -1,5 +1,6 @@
 import Glibc
 import RunbookSystem
+import SystemPackage
 
 /// Asks questions on `/dev/tty`, so that it works even if standard input is redirected.
 struct Questions {
@@ -22,14 +23,12 @@ struct Questions {
   mutating func ask(_ question: String) -> String? {
     if isOver { return nil }
     Output(descriptor: terminal).write(question + "\n  > ")
-    var buffer = [UInt8](repeating: 0, count: Self.longest)
-    var count: Int
-    repeat { count = read(terminal, &buffer, buffer.count) } while count < 0 && errno == EINTR
-    if count <= 0 {
+    let line = (try? FileDescriptor(rawValue: terminal).read(upTo: Self.longest)) ?? []
+    if line.isEmpty {
       isOver = true
       say("")
     }
-    let answer = CommandList.trimmed(String(decoding: buffer.prefix(max(count, 0)), as: UTF8.self))
+    let answer = CommandList.trimmed(String(decoding: line, as: UTF8.self))
     return answer.isEmpty ? nil : answer
   }
 

@@ -77,10 +77,10 @@ package struct ChildProcess: Sendable {
   func reap(by deadline: Deadline) -> Int32? {
     var status: Int32 = 0
     while true {
-      switch waitpid(pid, &status, WNOHANG) {
+      switch retryOnInterrupt({ waitpid(pid, &status, WNOHANG) }) {
       case pid: return Self.exitStatus(status)
       case 0: break
-      default: if errno != EINTR { return nil }
+      default: return nil
       }
       if deadline.hasPassed {
         killAndReap()
@@ -115,7 +115,7 @@ package struct ChildProcess: Sendable {
     kill(-pid, SIGKILL)
     kill(pid, SIGKILL)
     var status: Int32 = 0
-    while waitpid(pid, &status, 0) < 0 && errno == EINTR {}
+    retryOnInterrupt { waitpid(pid, &status, 0) }
   }
 
   /// Reaps the child if it has ended.
@@ -130,7 +130,7 @@ package struct ChildProcess: Sendable {
     while waitpid(pid, &status, WNOHANG) == 0 {
       if deadline.hasPassed {
         kill(pid, SIGKILL)
-        while waitpid(pid, &status, 0) < 0 && errno == EINTR {}
+        retryOnInterrupt { waitpid(pid, &status, 0) }
         return
       }
       poll(nil, 0, 2)  // The kernel offers no descriptor to wait on without _GNU_SOURCE.

@@ -39,10 +39,10 @@ package struct Deadline: Comparable, Sendable {
   package func wait(for events: Int32, on descriptor: Int32) -> Bool {
     var entry = pollfd(fd: descriptor, events: Int16(truncatingIfNeeded: events), revents: 0)
     while true {
-      switch poll(&entry, 1, milliseconds) {
+      switch retryOnInterrupt({ poll(&entry, 1, milliseconds) }) {
       case 1...: return true
       case 0: if hasPassed { return false }
-      default: if errno != EINTR { return false }
+      default: return false
       }
     }
   }

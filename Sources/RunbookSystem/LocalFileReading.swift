@@ -2,6 +2,7 @@ import Dispatch
 import Glibc
 import RunbookCore
 import RunbookEngine
+import SystemPackage
 
 /// Reads the files of this machine that `upload` copies, on a queue of its own.
 package struct LocalFileReading: LocalFiles {
@@ -104,20 +105,9 @@ package struct LocalFileReading: LocalFiles {
   static func read(
     _ descriptor: Int32, _ path: String, at offset: Int, count: Int
   ) throws(LocalFileProblem) -> [UInt8] {
-    var failure: LocalFileProblem?
-    let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, initialized in
-      while initialized < count {
-        let got = pread(
-          descriptor, buffer.baseAddress! + initialized, count - initialized,
-          offset + initialized)
-        if got < 0, errno == EINTR { continue }
-        if got < 0 { failure = problem(path) }
-        guard got > 0 else { return }
-        initialized += got
-      }
+    do { return try FileDescriptor(rawValue: descriptor).read(count, at: offset) } catch {
+      throw LocalFileProblem(path: path, reason: "\(error)")
     }
-    if let failure { throw failure }
-    return bytes
   }
 
   static func problem(_ path: String) -> LocalFileProblem {

@@ -1,6 +1,7 @@
 import Glibc
 import RunbookCore
 import Synchronization
+import SystemPackage
 
 /// Standard output or standard error. A class because it represents a descriptor and remembers write errors.
 ///
@@ -45,19 +46,13 @@ package final class Output: Sendable {
   private func write(_ bytes: UnsafeRawBufferPointer) {
     var rest = bytes[...]
     while !rest.isEmpty, isOpen {
-      let count = Glibc.write(
-        descriptor, UnsafeRawBufferPointer(rebasing: rest).baseAddress, rest.count)
-      if count >= 0 {
-        rest = rest.dropFirst(count)
-        continue
-      }
-      let code = errno
-      switch code {
-      case EINTR: continue
-      case EAGAIN:
+      do {
+        rest = rest.dropFirst(try FileDescriptor(rawValue: descriptor).write(.init(rebasing: rest)))
+      } catch Errno.wouldBlock {
         var waiting = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
         poll(&waiting, 1, -1)
-      default:
+      } catch {
+        let code = (error as? Errno)?.rawValue
         state.withLock {
           $0.isOpen = false
           if code != EPIPE { $0.failure = code }

@@ -1,6 +1,7 @@
 import Glibc
 import RunbookCore
 import RunbookEngine
+import SystemPackage
 
 extension LocalFileReading {
   /// Bytes per request. The host holds as many in its state directory.
@@ -87,11 +88,8 @@ private final class PartialDownload: Sendable {
   }
 
   func append(_ bytes: [UInt8]) throws(DownloadProblem) {
-    var rest = bytes[...]
-    while !rest.isEmpty {
-      let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-      guard count >= 0 || errno == EINTR else { throw Self.problem(path) }
-      rest = rest.dropFirst(max(count, 0))
+    do { try FileDescriptor(rawValue: descriptor).writeAll(bytes) } catch {
+      throw .failed("\(path): \(error)")
     }
   }
 

@@ -1,4 +1,5 @@
 import Glibc
+import SystemPackage
 
 /// A process started here, with our ends of its three streams, non-blocking.
 package struct ProcessPipes: Sendable {
@@ -72,10 +73,10 @@ package struct PipeTraffic {
   package mutating func write(to descriptor: Int32) {
     while let chunk = waiting.first {
       let count = chunk.withUnsafeBytes { bytes in
-        send(
-          descriptor, bytes.baseAddress! + start, bytes.count - start, Int32(MSG_NOSIGNAL))
+        retryOnInterrupt {
+          send(descriptor, bytes.baseAddress! + start, bytes.count - start, Int32(MSG_NOSIGNAL))
+        }
       }
-      if count < 0 && errno == EINTR { continue }
       if count < 0 {
         // The pipe is full, or the process has exited; reading its output detects the exit.
         if errno != EAGAIN { (waiting, start, waitingCount) = ([], 0, 0) }
@@ -94,16 +95,13 @@ package struct PipeTraffic {
   package mutating func read(_ descriptor: Int32, _ take: ([UInt8]) -> Void) -> Bool {
     var total = 0
     while total < Self.turnLimit {
-      var count = 0
-      let bytes = [UInt8](unsafeUninitializedCapacity: Self.readSize) { buffer, initialized in
-        count = Glibc.read(descriptor, buffer.baseAddress, buffer.count)
-        initialized = max(count, 0)
+      let bytes: [UInt8]
+      do { bytes = try FileDescriptor(rawValue: descriptor).read(upTo: Self.readSize) } catch {
+        return error as? Errno == .wouldBlock
       }
-      if count < 0 && errno == EINTR { continue }
-      if count < 0 { return errno == EAGAIN }
-      if count == 0 { return false }
+      if bytes.isEmpty { return false }
       take(bytes)
-      total += count
+      total += bytes.count
     }
     hasBacklog = true
     return true

@@ -1,6 +1,7 @@
 import Glibc
 import RunbookCore
 import Synchronization
+import SystemPackage
 
 /// Runs a local program to completion, with a timeout, and captures its output. Blocks the calling thread.
 ///
@@ -71,8 +72,8 @@ package struct Program {
         child.killAndReap()
         throw .reason("\(program) was cancelled")
       }
-      let count = poll(&entries, 2, min(deadline.milliseconds, 100))
-      if count < 0 && errno == EINTR || count == 0 && !deadline.hasPassed { continue }
+      let count = retryOnInterrupt { poll(&entries, 2, min(deadline.milliseconds, 100)) }
+      if count == 0 && !deadline.hasPassed { continue }
       if count <= 0 || text[0].count + text[1].count > Limits.programOutputBytes {
         child.killAndReap()
         if count <= 0 { throw .late }
@@ -93,10 +94,9 @@ package struct Program {
 
   /// Nil at the end of the file.
   private static func readAvailable(_ descriptor: Int32) -> [UInt8]? {
-    var buffer = [UInt8](repeating: 0, count: 16384)
-    let count = read(descriptor, &buffer, buffer.count)
-    if count < 0 && (errno == EINTR || errno == EAGAIN) { return [] }
-    return count > 0 ? Array(buffer[..<count]) : nil
+    do { return try FileDescriptor(rawValue: descriptor).read(upTo: 16384).unlessEmpty } catch {
+      return error as? Errno == .wouldBlock ? [] : nil
+    }
   }
 
   /// An unlinked temporary file. Used for input, which may be more than a pipe holds.
@@ -107,15 +107,9 @@ package struct Program {
     guard descriptor >= 0 else { return nil }
     _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
     unlink(path)
-    var rest = bytes[...]
-    while !rest.isEmpty {
-      let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-      if count > 0 {
-        rest = rest.dropFirst(count)
-      } else if errno != EINTR {
-        close(descriptor)
-        return nil
-      }
+    guard (try? FileDescriptor(rawValue: descriptor).writeAll(bytes)) != nil else {
+      close(descriptor)
+      return nil
     }
     lseek(descriptor, 0, SEEK_SET)
     return descriptor
@@ -150,7 +144,7 @@ package final class DetachedProgram: Sendable {
     process = Int(child.pid)
     _ = OperatingSystemThread.start { [self] in
       var status: Int32 = 0
-      while waitpid(child.pid, &status, 0) < 0 && errno == EINTR {}
+      retryOnInterrupt { waitpid(child.pid, &status, 0) }
       end.withLock { [status] in $0 = status }
     }
   }

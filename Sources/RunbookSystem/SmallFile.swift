@@ -1,4 +1,5 @@
 import Glibc
+import SystemPackage
 
 /// Reads configuration and key files, which are small.
 package enum SmallFile {
@@ -9,17 +10,10 @@ package enum SmallFile {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
     guard descriptor >= 0 else { return nil }
     defer { close(descriptor) }
-    var all: [UInt8] = []
-    var buffer = [UInt8](repeating: 0, count: 65536)
-    while all.count < limit {
-      let count = read(descriptor, &buffer, buffer.count)
-      if count < 0 && errno == EINTR { continue }
-      if count < 0 { return nil }
-      if count == 0 { return all }
-      all += buffer[..<count]
+    do { return try FileDescriptor(rawValue: descriptor).readToEnd(limit: limit) } catch {
+      errno = (error as? Errno)?.rawValue ?? EIO
+      return nil
     }
-    errno = EFBIG
-    return nil
   }
 
   package static func text(_ path: String) -> String? {

@@ -1,6 +1,7 @@
 import Glibc
 import RunbookCore
 import RunbookSystem
+import SystemPackage
 
 /// The runbooks that `make release` embeds in this program, so that only one file has to be
 /// copied to a machine.
@@ -90,16 +91,6 @@ package enum BuiltInRunbooks {
 
   /// Reads up to `count` bytes: fewer at the end of the file, none if it can't be read.
   private static func bytes(_ descriptor: Int32, at offset: Int, count: Int) -> [UInt8] {
-    guard offset >= 0 else { return [] }
-    return [UInt8](unsafeUninitializedCapacity: count) { buffer, initialized in
-      while initialized < count {
-        let got = pread(
-          descriptor, buffer.baseAddress! + initialized, count - initialized,
-          off_t(offset + initialized))
-        if got < 0, errno == EINTR { continue }
-        guard got > 0 else { return }
-        initialized += got
-      }
-    }
+    (try? FileDescriptor(rawValue: descriptor).read(count, at: offset)) ?? []
   }
 }

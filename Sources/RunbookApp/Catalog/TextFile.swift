@@ -2,6 +2,7 @@ import Glibc
 import RunbookCore
 import RunbookEngine
 import RunbookLanguage
+import SystemPackage
 
 /// Reads and writes text files: runbooks, parts, inventories. A `reprise:` path names an embedded file.
 package enum TextFile {
@@ -35,17 +36,12 @@ package enum TextFile {
     {
       throw LocalFileProblem(path: path, reason: "it is a pipe or a device, not a file")
     }
-    var bytes: [UInt8] = []
-    var buffer = [UInt8](repeating: 0, count: 65_536)
-    while true {
-      let count = Glibc.read(descriptor, &buffer, buffer.count)
-      if count < 0, errno == EINTR { continue }
-      guard count >= 0 else { throw unreadable(path, errno) }
-      if count == 0 { return bytes }
-      bytes += buffer[..<count]
-      guard bytes.count <= Limits.textFileBytes else {
-        throw LocalFileProblem(path: path, reason: "it is larger than \(Limits.textFileBytes >> 20) MiB")
-      }
+    do {
+      return try FileDescriptor(rawValue: descriptor).readToEnd(limit: Limits.textFileBytes)
+    } catch Errno.fileTooLarge {
+      throw LocalFileProblem(path: path, reason: "it is larger than \(Limits.textFileBytes >> 20) MiB")
+    } catch {
+      throw LocalFileProblem(path: path, reason: "\(error)")
     }
   }
 
@@ -98,18 +94,11 @@ package enum TextFile {
 
   /// Writes the whole text and closes the descriptor. Returns `errno` on failure.
   private static func write(_ text: String, to descriptor: Int32) -> Int32? {
-    var bytes = Array(text.utf8)[...]
-    var failure: Int32?
-    while !bytes.isEmpty, failure == nil {
-      let count = bytes.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-      if count >= 0 {
-        bytes = bytes.dropFirst(count)
-      } else if errno != EINTR {
-        failure = errno
-      }
+    let file = FileDescriptor(rawValue: descriptor)
+    do { _ = try file.closeAfter { try file.writeAll(text.utf8) } } catch {
+      return (error as? Errno)?.rawValue ?? EIO
     }
-    if close(descriptor) != 0, failure == nil { failure = errno }
-    return failure
+    return nil
   }
 
   package static func exists(_ path: String) -> Bool {

@@ -3,6 +3,7 @@ import RunbookCore
 import RunbookEngine
 import RunbookSystem
 import Synchronization
+import SystemPackage
 
 /// Looks host keys up as OpenSSH does: by asking `ssh-keygen -F`.
 ///
@@ -116,7 +117,7 @@ extension KnownHosts {
     let scratch = directory.path + "/entry"
     let descriptor = open(scratch, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { return plain }
-    let isWritten = Self.writeAll(plain, to: descriptor)
+    let isWritten = (try? FileDescriptor(rawValue: descriptor).writeAll(plain.utf8)) != nil
     close(descriptor)
     guard isWritten,
       let answer = try? Program.run("ssh-keygen", ["-H", "-f", scratch], by: deadline),
@@ -132,8 +133,8 @@ extension KnownHosts {
     if !directory.isEmpty { mkdir(directory.joined(separator: "/"), 0o700) }  // Mostly there.
     let descriptor = open(file, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { throw failure(file, systemMessage()) }
-    while flock(descriptor, LOCK_EX | LOCK_NB) != 0 {
-      guard errno == EWOULDBLOCK || errno == EINTR, !deadline.hasPassed else {
+    while retryOnInterrupt({ flock(descriptor, LOCK_EX | LOCK_NB) }) != 0 {
+      guard errno == EWOULDBLOCK, !deadline.hasPassed else {
         let reason = deadline.hasPassed ? "another program keeps it locked" : systemMessage()
         close(descriptor)
         throw failure(file, reason)
@@ -149,20 +150,8 @@ extension KnownHosts {
     var last: UInt8 = 0
     let end = lseek(descriptor, 0, SEEK_END)
     let isUnfinished = end > 0 && pread(descriptor, &last, 1, end - 1) == 1 && last != 0x0a
-    guard writeAll(isUnfinished ? "\n" + entry : entry, to: descriptor) else {
-      throw failure(file, systemMessage())
-    }
-  }
-
-  private static func writeAll(_ text: String, to descriptor: Int32) -> Bool {
-    var rest = Array(text.utf8)[...]
-    while !rest.isEmpty {
-      let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-      if count < 0 && errno == EINTR { continue }
-      guard count > 0 else { return false }
-      rest = rest.dropFirst(count)
-    }
-    return true
+    let text = isUnfinished ? "\n" + entry : entry
+    do { try FileDescriptor(rawValue: descriptor).writeAll(text.utf8) } catch { throw failure(file, "\(error)") }
   }
 
   private static func failure(_ file: String, _ reason: String) -> TransportError {

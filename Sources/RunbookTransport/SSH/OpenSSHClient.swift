@@ -1,5 +1,6 @@
 import Glibc
 import RunbookSystem
+import SystemPackage
 
 /// A running `ssh` and its log, which shows its progress.
 struct OpenSSHClient: Sendable {
@@ -60,8 +61,7 @@ extension OpenSSHClient {
     var isReady = false
     var early: [UInt8] = []
     while true {
-      let count = poll(&entries, nfds_t(isLoggedIn ? 1 : 3), deadline.milliseconds)
-      if count < 0 && errno == EINTR { continue }
+      let count = retryOnInterrupt { poll(&entries, nfds_t(isLoggedIn ? 1 : 3), deadline.milliseconds) }
       guard count > 0 else { return .late }
       var isErrorOpen = true
       if !isLoggedIn { isErrorOpen = Self.gather(pipes.errors) { early += $0 } }
@@ -107,12 +107,9 @@ extension OpenSSHClient {
 
   /// Reads all available bytes. False: end of file, or no writer has opened the FIFO yet.
   static func gather(_ descriptor: Int32, _ take: (ArraySlice<UInt8>) -> Void) -> Bool {
-    var buffer = [UInt8](repeating: 0, count: 16384)
-    while true {
-      let count = read(descriptor, &buffer, buffer.count)
-      if count < 0 && errno == EINTR { continue }
-      guard count > 0 else { return count < 0 && errno == EAGAIN }
-      take(buffer[..<count])
-    }
+    do {
+      while let bytes = try FileDescriptor(rawValue: descriptor).read(upTo: 16384).unlessEmpty { take(bytes[...]) }
+      return false
+    } catch { return error as? Errno == .wouldBlock }
   }
 }

@@ -189,11 +189,10 @@ final class SSHSessionMember: IOMember {
   /// Sends `unsent`; returns the reason if the connection is lost.
   private func sendRest() -> String? {
     while !unsent.isEmpty {
-      let count = unsent.withUnsafeBytes {
-        send(handover.socket, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
+      let count = unsent.withUnsafeBytes { bytes in
+        retryOnInterrupt { send(handover.socket, bytes.baseAddress, bytes.count, Int32(MSG_NOSIGNAL)) }
       }
       if count < 0 {
-        if errno == EINTR { continue }
         return errno == EAGAIN ? nil : "the connection is lost: \(systemMessage().lowercasedFirst)"
       }
       unsent = unsent.dropFirst(count)

@@ -3,6 +3,7 @@ import Glibc
 import RunbookCore
 import RunbookSystem
 import Synchronization
+import SystemPackage
 
 /// JSON-RPC 2.0 over standard input and output, for editors and assistants.
 ///
@@ -120,11 +121,7 @@ struct MessageWire {
 
   private mutating func refill() -> Bool {
     position = 0
-    buffer = [UInt8](unsafeUninitializedCapacity: 1 << 16) { storage, count in
-      var got = read(0, storage.baseAddress, storage.count)
-      while got < 0, errno == EINTR { got = read(0, storage.baseAddress, storage.count) }
-      count = max(0, got)
-    }
+    buffer = (try? FileDescriptor.standardInput.read(upTo: 1 << 16)) ?? []
     return !buffer.isEmpty
   }
 
