@@ -2,6 +2,7 @@ import Glibc
 import RunbookCore
 import RunbookEngine
 import RunbookSystem
+import Synchronization
 
 /// Opens channels with the system's `ssh`, a child process per host.
 ///
@@ -18,6 +19,8 @@ package final class OpenSSHDialer: Dialer {
   private let connector: SSHConnector
   private let threads: IOThreads
   private let logs = OpenSSHLogs()
+  /// What worked for the hosts that needed a second attempt. Servers ban a client for repeated failed logins.
+  private let laterOffers: Mutex<[String: KeyOffer]> = Mutex([:])
 
   init(
     options: SSHOptions = SSHOptions(), connector: SSHConnector? = nil,
@@ -48,7 +51,8 @@ package final class OpenSSHDialer: Dialer {
       let target = try await connector.target(for: host)
       return try await connector.connect(to: target, sharing: [.openSSH]) { () throws(SSHFailure) in
         do throws(TransportError) {
-          return try self.connect(host, target, command: command, manner, receive: receive)
+          let offer = self.laterOffers.withLock { $0[target.name] } ?? KeyOffer(for: target)
+          return try self.connect(host, target, command: command, manner, offer, receive: receive)
         } catch {
           throw SSHFailure(error)
         }
@@ -65,7 +69,7 @@ package final class OpenSSHDialer: Dialer {
 
   /// Runs on a connector thread.
   private func connect(
-    _ host: Host, _ target: SSHTarget, command: String, _ manner: Manner,
+    _ host: Host, _ target: SSHTarget, command: String, _ manner: Manner, _ offer: KeyOffer,
     receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) throws(TransportError) -> IOChannel {
     try target.requireUnmoved(host)
@@ -73,7 +77,7 @@ package final class OpenSSHDialer: Dialer {
       throw .unreachable("can't create a log for ssh: \(systemMessage())")
     }
     let askpass = manner.mayPrompt ? target.prompter.flatMap { Askpass($0, path: log.path) } : nil
-    let client = try start(host, command, target, log, askpass, isBulk: manner.isBulk)
+    let client = try start(host, command, target, log, askpass, offer, isBulk: manner.isBulk)
     var messages = MessageLines()
     let early: [UInt8]
     switch client.waitUntilReady(target, askpass, &messages) {
@@ -85,7 +89,11 @@ package final class OpenSSHDialer: Dialer {
       throw target.loginDeclined
     case .ended:
       client.dispose()
-      throw OpenSSHFailure(target: target, lines: messages.lines, isLate: false).error
+      let failure = OpenSSHFailure(target: target, lines: messages.lines, isLate: false)
+      guard let next = offer.next(after: failure) else { throw failure.error }
+      let channel = try connect(host, target, command: command, manner, next, receive: receive)
+      laterOffers.withLock { $0[target.name] = next }
+      return channel
     case .late:
       client.dispose()
       throw OpenSSHFailure(target: target, lines: messages.lines, isLate: true).error
@@ -104,11 +112,11 @@ package final class OpenSSHDialer: Dialer {
 
   private func start(
     _ host: Host, _ command: String, _ target: SSHTarget, _ log: OpenSSHLogs.Log,
-    _ askpass: Askpass?, isBulk: Bool
+    _ askpass: Askpass?, _ offer: KeyOffer, isBulk: Bool
   ) throws(TransportError) -> OpenSSHClient {
     var options = target.options
     if askpass == nil { options.prompter = nil }
-    var arguments = OpenSSHArguments.make(
+    var arguments = offer.arguments + OpenSSHArguments.make(
       host: host, command: command, options: options, log: log.path,
       destination: target.configuration.destination)
     if isBulk, let allowed = target.configuration["ciphers"] {

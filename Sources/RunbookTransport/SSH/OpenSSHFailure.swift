@@ -18,7 +18,7 @@ struct OpenSSHFailure {
     if says("REMOTE HOST IDENTIFICATION HAS CHANGED") { return hostKey.changed }
     if says("REVOKED HOST KEY DETECTED") || says("marked as revoked") { return hostKey.revoked }
     if says("Host key verification failed") { return hostKey.unknown }
-    if says("Permission denied (") || says("Too many authentication failures") { return refused }
+    if isLoginRefused { return refused }
     if isLate {
       let limit = target.options.connectTimeout.components.seconds
       return .unreachable("\(target.place): ssh timed out while connecting (\(limit) s)\(detail)")
@@ -26,6 +26,17 @@ struct OpenSSHFailure {
     let hasNoBanner = says("kex_exchange_identification: ") || says("banner exchange: ")
     let origin = hasNoBanner ? target.portOrigin : ""
     return .unreachable("\(target.place): ssh could not connect\(detail)\(origin)")
+  }
+
+  /// Whether the host itself, and not a proxy, has refused all that was offered.
+  var isLoginRefused: Bool {
+    proxyFailure == nil && (says("Permission denied (") || says("Too many authentication failures"))
+  }
+
+  /// Whether the server has accepted a key, and then asked for something that is typed.
+  var wantsPasswordAfterKey: Bool {
+    let methods = after("debug1: Authentications that can continue: ").last ?? ""
+    return says("with partial success") && (methods.contains("password") || methods.contains("keyboard-interactive"))
   }
 
   /// The `ssh` to a jump host, or a ProxyCommand, writes to the same messages. Until the target host has sent
