@@ -43,6 +43,51 @@ def test_a_closed_vault_is_named(desk, project, file, cause):
     assert f"password of its vault is {cause}" in desk.reprise("hosts", "work", status=65)
 
 
+@pytest.mark.parametrize(
+    ("text", "mode", "cause"),
+    [
+        (None, 0, "password does not exist"),
+        ("", 0o600, "password of its vault is empty"),
+        ("sesame\n", 0o700, "remove its execute permission"),
+        ("#!/bin/sh\necho sesame >&2; exit 3\n", 0o700, "script for its vault's password failed"),
+    ],
+)
+def test_a_failed_source_of_the_password_is_named(desk, project, text, mode, cause):
+    file = project / "password"
+    file.unlink()
+    if text is not None:
+        file.write_text(text)
+        file.chmod(mode)
+    said = desk.reprise("hosts", "work", status=65)
+    assert cause in said and "sesame" not in said
+
+
+@pytest.mark.parametrize(
+    "setting", ["remote_port = 70000", "remote_port = ssh", "remote_user = -l root"]
+)
+def test_a_bad_login_in_its_configuration_is_refused(desk, project, setting):
+    with (project / "ansible.cfg").open("a") as configuration:
+        configuration.write(setting + "\n")
+    said = desk.reprise("hosts", "work", status=65)
+    assert f"`{setting.split()[0]}` in Ansible's configuration" in said
+
+
+def test_the_configuration_is_asked_for_only_if_it_may_have_a_login(desk, project):
+    program = desk.directory / "bin/ansible-config"
+    program.write_text("#!/bin/sh\necho 'DEFAULT_REMOTE_USER(file) = asked'\n")
+    program.chmod(0o755)
+    assert "asked" not in desk.reprise("hosts", "work")
+    desk.environment["ANSIBLE_REMOTE_USER"] = "deploy"
+    assert "asked" in desk.reprise("hosts", "work")
+
+
+@pytest.mark.parametrize("inventory", ["inventory", "inventory/10-web.ini"])
+@pytest.mark.parametrize(("encoding", "cause"), [("utf-8-sig", "misreads"), ("utf-16", "UTF-16")])
+def test_an_encoding_that_ansible_misreads_is_named(desk, project, inventory, encoding, cause):
+    (project / "inventory/10-web.ini").write_text("web-1\n[web]\nweb-2\n", encoding)
+    assert cause in desk.reprise("hosts", "work", "--inventory", inventory, status=65)
+
+
 def test_the_login_comes_from_its_configuration(desk, project):
     with (project / "ansible.cfg").open("a") as configuration:
         configuration.write("remote_user = deploy\nremote_port = 2201\n")

@@ -18,11 +18,13 @@ struct AnsibleProject {
     directories = TextFile.exists("ansible.cfg") ? [] : all
   }
 
+  /// The project's `ansible.cfg`, unless Ansible finds it by itself.
+  var configuration: String? { configured.map { Path.join($0, "ansible.cfg") } }
+
   /// Assignments for Ansible's environment.
   var settings: [String] {
-    guard Terminal.environment("ANSIBLE_CONFIG") == nil, let root = configured
-    else { return [] }
-    return ["ANSIBLE_CONFIG=" + Path.join(root, "ansible.cfg")]
+    guard Terminal.environment("ANSIBLE_CONFIG") == nil, let configuration else { return [] }
+    return ["ANSIBLE_CONFIG=" + configuration]
   }
 
   /// Options for `ansible-inventory`.

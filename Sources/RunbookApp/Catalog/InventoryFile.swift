@@ -47,7 +47,11 @@ struct InventoryFile {
       help: isOverride
         ? "pass an inventory path, absolute or relative to the current directory"
         : "\(declaration.origin.place) declares it; override it with --inventory FILE")
-    return Inventory.parse(file, declaration: declaration, sources: sources)
+    let reading: Reading = Inventory.parse(file, declaration: declaration, sources: sources)
+    guard reading.diagnostics.contains(where: { $0.code == .ansibleSource }),
+      let refusal = AnsibleSource.refusal(ofMarked: file)
+    else { return reading }
+    return (nil, [refusal])
   }
 
   /// Ansible runs every executable in a directory, so a mistyped path must not reach it. A directory counts if it has
@@ -63,16 +67,18 @@ struct InventoryFile {
       && names.allSatisfy { access(Path.join(path, $0), X_OK) != 0 }
   }
 
-  /// The first limit that a file exceeds, among those of a directory that Ansible would read.
+  /// The first file that exceeds a limit or has the wrong encoding, among those of a directory that Ansible would read.
   private static func excess(in directory: String, depth: Int = 0) -> Diagnostic? {
     let ignored: Regex<Substring> =
       /^\.|^(?:group_vars|host_vars|vars_plugins)$|(?:~|\.(?:bak|cfg|md|orig|py[co]|retry|rpm|rst|swp|txt))$/
     for name in TextFile.names(in: directory).sorted() where !name.contains(ignored) {
       let path: String = Path.join(directory, name)
-      let file: SourceFile? = try? TextFile.read(path, isTyped: false).normalized
+      let file: SourceFile? = try? TextFile.read(path, isTyped: false)
       // Links may lead in a circle.
       let found: Diagnostic? =
-        if let file { AnsibleOutline.refusal(of: file) } else {
+        if let file {
+          AnsibleOutline.refusal(of: file.normalized) ?? AnsibleSource.refusal(ofMarked: file)
+        } else {
           depth < 3 ? excess(in: path, depth: depth + 1) : nil
         }
       if let found { return found }
@@ -96,6 +102,8 @@ struct InventoryFile {
     let command: [String] =
       plugins + extensions + project.settings + Self.plainOutput + [
         "ANSIBLE_INVENTORY_UNPARSED_FAILED=true", AnsibleSource.strictness,
+        // Nobody would see the prompt, and the inventory may not need the vault.
+        "ANSIBLE_ASK_VAULT_PASS=false",
         "ANSIBLE_INVENTORY_EXPORT=false",
         "ANSIBLE_VERBOSITY=\(verbosity)", "ANSIBLE_VERBOSE_TO_STDERR=true",
         "ansible-inventory", "-i", Path.whole(source), "--list",
@@ -122,14 +130,14 @@ struct InventoryFile {
     }
     var reading = Inventory.parse(
       SourceFile(name: path, bytes: program.output), declaration: declaration, sources: sources)
-    let rows: [Inventory.Row] = reading.inventory?.rows ?? []
-    guard rows.contains(where: { $0.host.route == nil }) else { return reading }
-    guard let login = AnsibleLogin(environment: project.settings + Self.plainOutput) else {
+    guard var inventory = reading.inventory,
+      inventory.rows.contains(where: { $0.host.route == nil })
+    else { return reading }
+    guard let login = AnsibleLogin(of: project, environment: Self.plainOutput) else {
       return failure("ran, but `ansible-config dump` failed")
     }
-    for (index, row) in rows.enumerated() {
-      reading.inventory?.rows[index].host = login.completing(row.host)
-    }
+    login.complete(&inventory)
+    reading.inventory = inventory
     return reading
   }
 

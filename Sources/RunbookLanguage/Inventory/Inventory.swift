@@ -48,7 +48,8 @@ package struct Inventory: Sendable {
         nil,
         [
           Diagnostic(
-            .notUTF8, "this is not UTF-8", at: Place(file, range, isQuoted: false),
+            .notUTF8, "this " + (file.encodingFlaw?.reason ?? "is not UTF-8"),
+            at: Place(file, range, isQuoted: false),
             help: "save the file as text in UTF-8; export a spreadsheet as CSV")
         ]
       )
@@ -172,7 +173,7 @@ struct HostRules {
   }
 
   /// One word that neither ssh nor a list of words can misread.
-  private func isUsable(_ word: String) -> Bool {
+  func isUsable(_ word: String) -> Bool {
     guard let first = word.utf8.first, first != UInt8(ascii: "-") else { return false }
     return !word.unicodeScalars.contains {
       $0.value <= 0x20 || $0.value == 0x7F || $0 == "/" || $0.properties.isWhitespace

@@ -82,18 +82,35 @@ package enum AnsibleSource {
       help: "write the range as in `web[01-03]`; or " + export)
   }
 
+  /// Ansible reads no UTF-16, and in an INI file it takes a byte order mark for the beginning of a host's name.
+  ///
+  /// - Parameter file: as it is saved.
+  package static func refusal(ofMarked file: SourceFile) -> Diagnostic? {
+    guard SavedText.fromUnicode(file.bytes) != nil else { return nil }
+    let text: String = String(decoding: file.normalized.bytes, as: UTF8.self)
+    let isYAML: Bool =
+      [".yml", ".yaml", ".json"].contains(fileExtension(of: file.name).lowercased())
+      || text.contains(/(?m)^[^\s#;]+:\h*$/)
+    if file.startsWithByteOrderMark, isYAML { return nil }
+    return Diagnostic(
+      .notUTF8,
+      file.startsWithByteOrderMark
+        ? "Ansible misreads the byte order mark of this file" : "Ansible can't read UTF-16",
+      at: Place(file, SourceRange(0, 0), isQuoted: false),
+      help: "save the file as UTF-8 without a byte order mark")
+  }
+
   /// Says that Ansible could not read the inventory. An export would fail too.
   package static func failed(on file: SourceFile, because reason: String, errors: String = "")
     -> Diagnostic
   {
-    if errors.contains("no vault secrets found") || errors.contains("Decryption failed") {
+    if let vault = VaultFailure(ansibleErrors: errors) {
+      return unread(file, vault.reason, help: vault.help)
+    }
+    if errors.contains("DEFAULT_REMOTE_PORT") {
       return unread(
-        file,
-        "the password of its vault is "
-          + (errors.contains("Decryption failed") ? "wrong" : "missing"),
-        help:
-          "name a file with the password in ANSIBLE_VAULT_PASSWORD_FILE, or as `vault_password_file` in ansible.cfg"
-      )
+        file, "`remote_port` in Ansible's configuration is not a number",
+        help: "correct ansible.cfg or ANSIBLE_REMOTE_PORT")
     }
     guard let script = ScriptFailure(ansibleErrors: errors) else {
       let isUsual = ["", ".ini", ".yml", ".yaml", ".toml", ".json"].contains(
