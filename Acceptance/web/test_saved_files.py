@@ -76,7 +76,7 @@ class SavedFiles(ServedTest):
         )
         self.assertEqual((self.place.runbooks / "n.runbook").read_text().count("\u00a0"), 2)
         self.place.write("r", SHOW)
-        self.place.reprise("run", "r", "--input=@" + str(self.save("in", r'v="C:\new"')))
+        self.place.reprise("run", "r", "--input=@" + str(self.save("in", r"v=C:\new")))
         self.assertEqual((self.place.runbooks / "seen").read_text(), r"C:\new|none")
 
     def test_inputs_from_a_file(self):

@@ -20,6 +20,8 @@ struct CommandList {
   /// - Parameter shell: the name of the shell that printed the list, if known.
   init(_ file: SourceFile, shell: String?) throws(CommandError) {
     guard file.bytes.count <= Limits.draftHistoryBytes else { throw Self.tooMany }
+    // A history may have a damaged line, which must not cost the others.
+    if file.normalized.hasWideCharacters { _ = try file.decoded() }
     let lines = SavedText.normalized(HistoryFormat.unmetafied(file.bytes) ?? file.bytes)
       .split(separator: 0x0A, omittingEmptySubsequences: false)
       .map { String(decoding: $0, as: UTF8.self) }

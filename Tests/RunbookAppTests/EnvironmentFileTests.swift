@@ -12,7 +12,7 @@ import Testing
     EnvironmentFile.lookUp("K", in: Array(text.utf8)) { _ in nil }
   }
 
-  @Test func agreesWithShAndDotenvOrSaysSo() async throws {
+  @Test func readsWhatShAndDotenvAgreeOnAndNeverGuesses() async throws {
     let pieces = [
       "q", "n", "é", " ", "\t", "#", " #", "=", "'", "\"", "\\", "\\\\", "\\\"", "\n", "$", "$B",
       "${B}", "${U:-q}", ";", "%", "qq",
@@ -32,15 +32,21 @@ import Testing
       let context: Comment = "\(file.debugDescription): \(reading)"
       if let value = reading[0], value == reading[1] {
         #expect(found == .value(value), context)
-      } else if case .value(let value, let warning) = found {
-        #expect(warning != nil && reading.contains(value), context)
+      } else if case .value(let value) = found {
+        // With a space beside the `=`, sh has no reading, and python-dotenv may miss the end of `'a\'`.
+        #expect(reading.contains(value) || file.contains(/K ?= '(?s:.*)\\'/), context)
+        // Nobody means what sh makes of a backslash before a letter, of `$#` and `$$`, of a space after the `=`, or of a
+        // quote inside a word that happens to have a partner on another line.
+        let isEvident = file.contains(
+          /\\[qné]|\$[#$]|K=[ \t]|K=[^'"\n][^\n]*['"][^\n]*\n(?s:.*)['"]/)
+        #expect(reading[1] == nil || reading[2] == nil || isEvident, context)
       } else {
         #expect(found != .missing, context)
       }
     }
   }
 
-  /// For each file, the value of `K` in sh and in python-dotenv.
+  /// For each file, the value of `K` in sh, in python-dotenv, and in sh if that meets no error or unset variable.
   private func referenceReadings(of files: [String]) async throws -> [[String?]] {
     let place = try Workplace()
     try place.write("files.json", String(decoding: JSONEncoder().encode(files), as: UTF8.self))
@@ -56,7 +62,15 @@ import Testing
           shell = subprocess.run(
               ["/bin/dash", "-c", script], env={"PATH": "/nonexistent"}, capture_output=True
           ).stdout.decode()
-          readings.append([shell[1:] if shell else None, dotenv.dotenv_values("case").get("K")])
+          strict = subprocess.run(
+              ["/bin/dash", "-euc", '. ./case; printf %s "$K"'],
+              env={"PATH": "/nonexistent"}, capture_output=True,
+          )
+          readings.append([
+              shell[1:] if shell else None,
+              dotenv.dotenv_values("case").get("K"),
+              None if strict.returncode else strict.stdout.decode(),
+          ])
       print(json.dumps(readings))
       """#)
     let result = try await place.shell("env -i LC_ALL=C.UTF-8 /usr/bin/python3 read.py")
@@ -65,21 +79,43 @@ import Testing
   }
 
   @Test(arguments: [
-    ("K=pa$word", "pa$word"), (#"K="pa\$word""#, "pa$word"), ("K=a&b c", "a&b c"),
+    ("K=pa$word", "pa$word"), ("K=a&b c", "a&b c"), ("K=$2b$12$abc", "$2b$12$abc"),
     ("K='${B}'", "${B}"), ("K=old\nK = new", "new"), (#"K='a'\''b'"#, "a'b"),
-    (#"K="a\nb""#, #"a\nb"#),
+    (#"K='a'"'"'b'"#, "a'b"), (#"K='it\'s'"#, "it's"), (#"K=DOMAIN\user"#, #"DOMAIN\user"#),
+    (#"K={"a":"b"}"#, #"{"a":"b"}"#), ("K=https://h/?a=1&b=2#c", "https://h/?a=1&b=2#c"),
+    ("set -a\nA=$(date)\nB=\"open\nK=1\nexport K", "1"),
+    ("A='\nK=inner\n'\nK=${A:-x}!", "\nK=inner\n!"),
+    ("readonly K=\"a\";", "a"), ("\u{200B}K='\u{301}a'\u{A0}", "\u{301}a"),
   ])
-  func aDisputedValueStaysAsWritten(_ text: String, _ expected: String) {
-    if case .value(expected, _?) = lookUp(text) { return }
-    Issue.record("found \(lookUp(text))")
+  func anEvidentValueIsRead(_ text: String, _ expected: String) {
+    #expect(lookUp(text) == .value(expected))
   }
 
   @Test(arguments: [
     "K=old\nK=\"open", "K=$(cat token)", "B=base\nK=$B", "K= # fill in", "K=\"open\nL=\"next\"",
-    "K=aaaaaaaa\n" + String(repeating: "K=${K}${K}\n", count: 60),
+    "K=aaaaaaaa\n" + String(repeating: "K=${K}${K}\n", count: 60), "K=${UNSET}",
+    "B=$(date)\nK=${B:-x}", "B=\nK=${B:-x}",
   ])
   func refuses(_ text: String) {
     if case .refused = lookUp(text) { return }
     Issue.record("not refused")
+  }
+
+  @Test(arguments: [
+    (#"K="hidden\nb""#, "backslash"), (#"K="hidden\$b""#, "backslash"),
+    (#"K=hidden\ b"#, "backslash"),
+    (#"K='hidden\\b'"#, "backslash"), ("K=hidden$WORD", "variable"),
+    ("K='hidden${B}'", "single quotes"),
+    ("K=hidden L=b", "several"), ("export L=b K=hidden", "several"), ("unset K", "several"),
+    ("K+=hidden", "several"), ("K=~/hidden", "`~`"), (#"K=a"hidden""#, "quotes"),
+    (#"K=a"hidden #1""#, "comment"), ("K=“hidden”", "typographic"),
+  ])
+  func anAmbiguousValueIsRefusedWithItsLine(_ text: String, _ cause: String) {
+    guard case .refused(let reason, let remedy) = lookUp("B='a\nb'\nK=old\n\(text)\n") else {
+      Issue.record("not refused")
+      return
+    }
+    #expect(reason.hasPrefix("K in line 4 ") && reason.contains(cause))
+    #expect(!(reason + remedy).contains("hidden"))
   }
 }

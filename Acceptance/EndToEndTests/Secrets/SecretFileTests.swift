@@ -16,7 +16,7 @@ import Testing
       step s { run `echo "$pem $odd $token" | tee '\(place.directory)/out'` no rollback "a test" }
       """)
     let ran = try await place.reprise("run", "r")
-    #expect(ran.errorText.ranges(of: "ODD in line 3").count == 1, "\(ran.errorText)")
+    #expect(ran.status == 0 && !ran.errorText.contains("warning"), "\(ran.errorText)")
     #expect(try await place.shell("cat out").text == "hidden1\nhidden2 hidden$x hidden3\n")
     let log = try await place.reprise("logs", "r", "s").text
     #expect(log.contains("****") && !(log + ran.text + ran.errorText).contains("hidden"))

@@ -1,35 +1,33 @@
 import RunbookCore
 import RunbookLanguage
+import RunbookSystem
 
 /// The file of `--input @FILE`: a JSON object, or flat YAML, TOML or `.env`.
 ///
 /// Nothing is expanded, and what their usual readers would read differently is refused. No message quotes a value.
 package struct InputFile {
-  private struct Line {
-    let number: Int
-    let text: String
-  }
-
   private var written: [String: (value: WrittenValue, place: String)] = [:]
   private let path: String
 
   package init(_ file: SourceFile) throws(CommandError) {
     path = file.name
     let bytes = try file.decoded().bytes
-    guard bytes.count <= Limits.inputFileBytes, !bytes.contains(0),
-      let text = String(validating: bytes, as: UTF8.self)
-    else {
-      throw problem("it is not text, or is larger than \(Limits.inputFileBytes >> 20) MiB")
+    guard bytes.count <= Limits.inputFileBytes else {
+      throw problem("it is larger than \(Limits.inputFileBytes >> 20) MiB")
     }
-    let lines: [Line] = zip(1..., text.pieces(between: "\n"))
-      .map { Line(number: $0, text: SavedText.trimmed($1)) }
-      .filter { !$0.text.isEmpty && !$0.text.hasPrefix("#") }
-    if SavedText.trimmed(text).hasPrefix("{") {
+    let text: String = String(decoding: bytes, as: UTF8.self)
+    // The first line tells the format, since a pipe has no extension.
+    let first: String =
+      text.pieces(between: "\n").lazy.map(SavedText.trimmed)
+      .first { !$0.isEmpty && !$0.hasPrefix("#") } ?? ""
+    if first.hasPrefix("{") {
       try read(json: bytes)
-    } else if isYAML(lines) {
+    } else if first.contains(/^(?:---|%YAML|["']?[-.\w]+["']?[ \t]*:)/) {
       try read(yaml: text)
+    } else if let document = try toml(text, beginning: first) {
+      try read(document.entries)
     } else {
-      try read(lines: lines)
+      try read(EnvironmentFile(text, environment: nil))
     }
     // A failed `<(command)` must not start a run with the defaults.
     if written.isEmpty { throw problem("it has no inputs") }
@@ -66,11 +64,6 @@ package struct InputFile {
     }
   }
 
-  /// The first line tells, since a pipe has no extension.
-  private func isYAML(_ lines: [Line]) -> Bool {
-    lines.first?.text.contains(/^(?:---|%YAML|["']?[-.\w]+["']?[ \t]*:)/) ?? false
-  }
-
   private mutating func read(yaml text: String) throws(CommandError) {
     // Text that was copied from a page has no-break spaces, which YAML does not take for spaces. Nor does it allow a tab
     // on an empty line or before a comment.
@@ -84,6 +77,25 @@ package struct InputFile {
     } catch {
       throw problem(error.reason)
     }
+    try read(entries)
+  }
+
+  /// A file without an extension is TOML if it is written as such, unless a `\` or a `#` could mean something else in `.env`.
+  private func toml(_ text: String, beginning first: String) throws(CommandError) -> FlatTOML? {
+    guard path.lowercased().hasSuffix(".toml") else {
+      let mayBeTOML: Bool =
+        !Path.name(of: path).contains(".") && first.contains(/^\S+\h+=/)
+        && !text.contains(/\\|[^\s#]#/)
+      return mayBeTOML ? try? FlatTOML(text) : nil
+    }
+    do {
+      return try FlatTOML(text)
+    } catch {
+      throw problem(error.reason)
+    }
+  }
+
+  private mutating func read(_ entries: [FlatYAML.Entry]) throws(CommandError) {
     for entry in entries {
       try set(entry.name, in: entry.line) { () throws(WrittenValue.Refusal) in
         try WrittenValue(entry.value)
@@ -91,54 +103,26 @@ package struct InputFile {
     }
   }
 
-  private mutating func read(lines: [Line]) throws(CommandError) {
-    var rest: ArraySlice<Line> = lines[...]
-    let names: Set<String> = Set(rest.compactMap { assignment(in: $0.text)?.name.lowercased() })
-    while let line = rest.popFirst() {
-      guard let (name, syntax, start) = assignment(in: line.text) else {
-        throw problem("line \(line.number) " + Self.flaw(of: line.text))
+  private mutating func read(_ file: EnvironmentFile) throws(CommandError) {
+    for entry in file.entries {
+      guard let name = entry.name, name.wholeMatch(of: /\w+/) != nil else {
+        throw problem("line \(entry.line) " + Self.flaw(of: entry.text))
       }
-      let text: String = syntax == .dotenv ? start : Self.continued(start, by: &rest)
-      try set(name, in: line.number) { () throws(WrittenValue.Refusal) in
-        try WrittenValue(text, syntax, names: names)
+      switch entry.value {
+      case .success(let text):
+        try set(name, in: entry.line) { () throws(WrittenValue.Refusal) in
+          try entry.isQuoted ? WrittenValue(JSON.string(text)) : WrittenValue(bare: text)
+        }
+      case .failure(let refusal):
+        throw .usage(
+          "--input @\(path): `\(name)` in line \(entry.line) \(refusal.reason)",
+          help: refusal.remedy)
       }
     }
   }
 
-  /// The value is empty if only a comment follows.
-  private func assignment(in line: String) -> (
-    name: String, syntax: WrittenValue.Syntax, value: String
-  )? {
-    guard
-      let match = line.prefixMatch(of: /(?:export[ \t]+)?(\w+|"\w+"|'\w+')([ \t]*)=/)
-    else {
-      return nil
-    }
-    let (value, file): (Substring, String) = (line[match.range.upperBound...], path.lowercased())
-    let syntax: WrittenValue.Syntax =
-      if file.hasSuffix(".toml") {
-        .toml
-      } else {
-        match.2.isEmpty || file.hasSuffix(".env") ? .dotenv : .spaced
-      }
-    return (
-      String(match.1.filter { $0 != "\"" && $0 != "'" }), syntax,
-      value.contains(syntax == .spaced ? /^[ \t]+#(?:\s|$)/ : /^[ \t]+#/)
-        ? "" : SavedText.trimmed(String(value))
-    )
-  }
-
-  /// With the further lines of a list in brackets.
-  private static func continued(_ start: String, by rest: inout ArraySlice<Line>) -> String {
-    guard start.hasPrefix("["), WrittenValue.split(start) == nil,
-      let last = rest.prefix(while: { !$0.text.contains(/^\w+[ \t]*(?:=|: )/) })
-        .firstIndex(where: { $0.text.contains("]") && WrittenValue.split("[" + $0.text) != nil })
-    else { return start }
-    defer { rest = rest[(last + 1)...] }
-    return ([start] + rest[...last].map(\.text)).joined(separator: "\n")
-  }
-
-  private static func flaw(of line: String) -> String {
+  /// Why a line among `name=value` lines sets no input.
+  static func flaw(of line: Substring) -> String {
     if line.hasPrefix("[") { return "begins a section; inputs stand at the top level" }
     if line.contains(/^\w+:/) { return "has a `:` where the lines before it have `=`" }
     if line.contains(/^\w+[-.][-.\w]+[ \t]*[=:]/) {

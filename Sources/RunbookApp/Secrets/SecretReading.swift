@@ -4,7 +4,6 @@ import RunbookEngine
 import RunbookLanguage
 import RunbookReport
 import RunbookSystem
-import Synchronization
 
 /// Reads secrets on the machine that runs the engine.
 package struct SecretReading: SecretReader {
@@ -74,26 +73,24 @@ package struct SecretReading: SecretReader {
             + (key.map { ", with a line \($0)=…" } ?? "")
             + ", or run reprise on the machine that has it")
     }
-    guard let key else { return trimmed(SavedText.fromUnicode(bytes) ?? bytes) }
-    let remedy = "write it as \(key)='…', or keep the value in a file of its own"
+    guard let key else {
+      // Any bytes may be a secret, but a variable can't hold NUL.
+      let content = SourceFile(name: path, bytes: SavedText.fromUnicode(bytes) ?? bytes)
+      guard content.bytes.contains(0), let flaw = content.encodingFlaw else { return trimmed(content.bytes) }
+      throw SecretProblem(
+        name: name, reason: "\(path): line \(flaw.line) \(flaw.reason)",
+        remedy: "save the file as UTF-8; put a binary secret in a file on the host")
+    }
     switch EnvironmentFile.lookUp(key, in: bytes, environment: Terminal.environment) {
     case .missing:
       throw SecretProblem(
         name: name, reason: "\(path) has no line \(key)=…", remedy: "add it, or correct the key")
-    case .refused(let reason):
+    case .refused(let reason, let remedy):
       throw SecretProblem(name: name, reason: "\(path): \(reason)", remedy: remedy)
-    case .value(let value, let warning):
-      if let warning, Self.warnings.withLock({ $0.insert(path + warning).inserted }) {
-        Output.error.write(
-          "warning: \(Printable.text(path + ": " + warning))\n  = help: \(Printable.text(remedy))\n"
-        )
-      }
+    case .value(let value):
       return Array(value.utf8)
     }
   }
-
-  /// The warnings already shown. A secret is read again whenever a step needs it.
-  private static let warnings: Mutex<Set<String>> = Mutex([])
 
   /// Runs the command on a separate thread. After `patience` seconds it is killed, with all its children.
   private func command(

@@ -22,9 +22,6 @@ struct MarkdownPage {
     guard bytes.count <= Limits.draftPageBytes else {
       throw Self.tooLarge("is larger than \(Limits.draftPageBytes >> 10) KiB")
     }
-    guard !bytes.contains(0) else {
-      throw .usage("\(file.name) is not text", help: "export the page as Markdown, in UTF-8")
-    }
     let text: String = String(decoding: try file.decoded().bytes, as: UTF8.self)
     var lines: [String] = text.lines
     if let long = lines.firstIndex(where: { $0.utf8.count > Limits.draftLineBytes }) {

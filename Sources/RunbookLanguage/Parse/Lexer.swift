@@ -42,6 +42,12 @@ struct Lexer {
       hasOpenEnd = true
       return
     }
+    if file.hasWideCharacters, let flaw = file.encodingFlaw {
+      report(.notUTF8, "this " + flaw.reason, SourceRange(0, 1), help: "save the file as UTF-8")
+      tokens = [Token(.end, SourceRange(0, 0), isFirstOnLine: true)]
+      hasOpenEnd = true
+      return
+    }
     tokens.reserveCapacity(bytes.count / 5 + 1)
     checkEncoding()
     if file.startsWithByteOrderMark { offset = 3 }

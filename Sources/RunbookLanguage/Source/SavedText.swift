@@ -10,14 +10,12 @@ package enum SavedText {
     withLineFeeds(fromUnicode(bytes) ?? bytes)
   }
 
-  /// UTF-8 for text that has a byte order mark or is evidently UTF-16; nil for anything else.
+  /// UTF-8 for text that has the byte order mark of UTF-8 or UTF-16; nil for anything else.
   package static func fromUnicode(_ bytes: [UInt8]) -> [UInt8]? {
     if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { return Array(bytes.dropFirst(3)) }
     if bytes.starts(with: [0xFF, 0xFE]) { return fromUTF16(bytes.dropFirst(2), highByte: 1) }
     if bytes.starts(with: [0xFE, 0xFF]) { return fromUTF16(bytes.dropFirst(2), highByte: 0) }
-    guard bytes.count >= 4, let high = (0...1).first(where: { bytes[$0] | bytes[$0 + 2] == 0 })
-    else { return nil }
-    return fromUTF16(bytes[...], highByte: high)
+    return nil
   }
 
   /// The text without invisible characters around it, and with plain spaces for no-break spaces.
@@ -68,12 +66,5 @@ extension SourceFile {
   package var normalized: SourceFile {
     let text = SavedText.normalized(bytes)
     return text == bytes ? self : SourceFile(name: name, bytes: text)
-  }
-
-  /// The first line, counted from 1, that is not UTF-8.
-  package var invalidLine: Int? {
-    if String(validating: bytes, as: UTF8.self) != nil { return nil }
-    return bytes.split(separator: 0x0A, omittingEmptySubsequences: false)
-      .firstIndex { String(validating: $0, as: UTF8.self) == nil }.map { $0 + 1 }
   }
 }

@@ -110,7 +110,7 @@ extension LocalHost: SecretReader {
       (try? await shell.run("reprise_value=$(\(code)) && printf %s \"$reprise_value\"")) ?? []
     if let key {
       let entry = EnvironmentFile.lookUp(key, in: value) { _ in nil }
-      value = if case .value(let text, _) = entry { Array(text.utf8) } else { [] }
+      value = if case .value(let text) = entry { Array(text.utf8) } else { [] }
     }
     return value.count >= Limits.leastSecretBytes
       ? value : Array("made-up-\(secret.name)-for-a-test".utf8)

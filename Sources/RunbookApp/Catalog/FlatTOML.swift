@@ -1,0 +1,82 @@
+import RunbookCore
+import RunbookLanguage
+
+/// A TOML document without tables, whose values are texts or lists of texts.
+struct FlatTOML {
+  typealias Refusal = WrittenValue.Refusal
+
+  private(set) var entries: [FlatYAML.Entry] = []
+  private var rest: Substring
+
+  init(_ text: String) throws(Refusal) {
+    rest = text[...]
+    var (line, counted): (Int, String.Index) = (1, text.startIndex)
+    while skipComments() {
+      line += text[counted..<rest.startIndex].utf8.count { $0 == 0x0A }
+      counted = rest.startIndex
+      guard let key = take(/(?:\w+|"\w+"|'\w+')\h*=\h*/) else {
+        throw Refusal(reason: "line \(line) " + InputFile.flaw(of: rest.prefix { $0 != "\n" }))
+      }
+      let name: String = String(key.filter { $0.isLetter || $0.isNumber || $0 == "_" })
+      do throws(Refusal) {
+        entries.append(FlatYAML.Entry(name: name, line: line, value: try value()))
+      } catch {
+        throw Refusal(reason: "`\(name)` in line \(line) \(error.reason)")
+      }
+    }
+  }
+
+  private mutating func value() throws(Refusal) -> JSON {
+    let value: JSON = take(/\[/) == nil ? try scalar() : try list()
+    let tail: String = SavedText.trimmed(String(rest.prefix { $0 != "\n" }))
+    guard tail.isEmpty || tail.hasPrefix("#") else {
+      throw Refusal(reason: "has text after its end; put one pair of quotes around a text")
+    }
+    return value
+  }
+
+  private mutating func list() throws(Refusal) -> JSON {
+    var items: [JSON] = []
+    while skipComments(), rest.first != "]" {
+      items.append(try scalar())
+      guard skipComments(), take(/,/) != nil else { break }
+    }
+    guard take(/\]/) != nil else { throw Refusal(reason: "lacks a `,` or its closing `]`") }
+    return .array(items)
+  }
+
+  private mutating func scalar() throws(Refusal) -> JSON {
+    if let quoted = take(/'''.*?'''(?!')/) {
+      return .string(String(quoted.dropFirst(3).dropLast(3)))
+    }
+    if let quoted = take(/'[^'\n]*+'/) { return .string(String(quoted.dropFirst().dropLast())) }
+    if let quoted = take(/"(?:[^"\\\n]|\\.)*+"/) {
+      // TOML has the escapes of JSON.
+      guard let text = try? JSONReader.parse(Array(quoted.replacing("\t", with: "\\t").utf8)) else {
+        throw Refusal(reason: "has an unknown escape; single quotes keep a backslash")
+      }
+      return text
+    }
+    // A number or a date keeps its spelling, so that the version 1.10 does not become 1.1.
+    if let word = take(/(?i:true|false)|[-+]?[0-9][-+:.\w]*+(?: [0-9]{2}:[-+:.\w]++)?/) {
+      return .string(String(word))
+    }
+    if rest.first == "[" || rest.first == "{" { throw Refusal(reason: "is nested") }
+    throw Refusal(reason: "has no value, or is a text that needs plain quotes on one line")
+  }
+
+  /// Also skips spaces and empty lines. Returns whether anything is left.
+  private mutating func skipComments() -> Bool {
+    while true {
+      rest = rest.drop { $0.unicodeScalars.allSatisfy(SavedText.isInvisible) }
+      guard rest.first == "#" else { return !rest.isEmpty }
+      rest = rest.drop { $0 != "\n" }
+    }
+  }
+
+  private mutating func take(_ pattern: Regex<Substring>) -> Substring? {
+    guard let found = rest.prefixMatch(of: pattern)?.0 else { return nil }
+    rest = rest[found.endIndex...]
+    return found
+  }
+}
