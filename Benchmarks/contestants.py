@@ -33,15 +33,21 @@ class Taken:
     processor_in_all: float | None = None
 
 
-def timed(arguments: list[str], directory: pathlib.Path, output: str, enter=None,
-          expected: int = 0) -> Taken:
+def timed(
+    arguments: list[str], directory: pathlib.Path, output: str, enter=None, expected: int = 0
+) -> Taken:
     """Runs a process with its output in a file; an unexpected exit status ends the benchmark."""
     target = directory / output
     with open(target, "wb") as out:
         started, start = time.time(), time.monotonic()
         process = subprocess.Popen(
-            arguments, cwd=directory, stdin=subprocess.DEVNULL, stdout=out,
-            stderr=subprocess.STDOUT, preexec_fn=enter)
+            arguments,
+            cwd=directory,
+            stdin=subprocess.DEVNULL,
+            stdout=out,
+            stderr=subprocess.STDOUT,
+            preexec_fn=enter,
+        )
         _, status, usage = os.wait4(process.pid, 0)
         seconds = time.monotonic() - start
         process.returncode = os.waitstatus_to_exitcode(status)
@@ -69,16 +75,23 @@ class Site:
         self.names = [f"h{number:02}" for number in range(1, hosts + 1)]
         lines = [f"{host}\t{ADDRESS}\t{user}\t{server.port}" for host in self.names]
         (self.directory / "servers.tsv").write_text(
-            "\n".join(["NAME\tADDRESS\tUSER\tPORT"] + lines) + "\n")
+            "\n".join(["NAME\tADDRESS\tUSER\tPORT"] + lines) + "\n"
+        )
 
     @property
     def options(self) -> list[str]:
-        return ["--identity", self.server.identity, "--known-hosts", self.server.known_hosts,
-                "--state", "state"]
+        return [
+            "--identity",
+            self.server.identity,
+            "--known-hosts",
+            self.server.known_hosts,
+            "--state",
+            "state",
+        ]
 
     def step(self, name: str, code: str, check: str = "") -> str:
         checked = check and f"check `{check}` "
-        return f"step {name} on all {{ run `{code}` {checked}no rollback \"a measurement\" }}\n"
+        return f'step {name} on all {{ run `{code}` {checked}no rollback "a measurement" }}\n'
 
     def counted_steps(self, count: int) -> str:
         return "".join(self.step(f"s{number}", self.count) for number in range(1, count + 1))
@@ -92,12 +105,15 @@ class Site:
 
     def write_body(self, name: str, body: str) -> None:
         (self.directory / f"{name}.runbook").write_text(
-            f"runbook {name} {{\ninventory \"servers.tsv\"\nhosts all where name != \"\"\n{body}}}\n")
+            f'runbook {name} {{\ninventory "servers.tsv"\nhosts all where name != ""\n{body}}}\n'
+        )
 
     def reprise(self, name: str, status: int = 0) -> Taken:
         """A whole run with a state directory of its own, which the next one removes."""
         shutil.rmtree(self.directory / "state", ignore_errors=True)
-        return self.served([REPRISE, "run", f"{name}.runbook", *self.options], "reprise.log", status)
+        return self.served(
+            [REPRISE, "run", f"{name}.runbook", *self.options], "reprise.log", status
+        )
 
     def logs(self, run: str, task: str, output: str) -> pathlib.Path:
         timed([REPRISE, "logs", run, task, "--state", "state"], self.directory, output)
@@ -106,13 +122,28 @@ class Site:
     def parallel_ssh(self, steps: int, command: str = "") -> tuple[Taken, float]:
         """The whole process, and its own time without Python's start."""
         taken = self.served(
-            [sys.executable, str(HERE / "parallel_ssh_steps.py"), ADDRESS, str(self.server.port),
-             self.user, self.server.identity, str(self.hosts), str(steps), command or self.count],
-            "parallel-ssh.log")
+            [
+                sys.executable,
+                str(HERE / "parallel_ssh_steps.py"),
+                ADDRESS,
+                str(self.server.port),
+                self.user,
+                self.server.identity,
+                str(self.hosts),
+                str(steps),
+                command or self.count,
+            ],
+            "parallel-ssh.log",
+        )
         return taken, float(taken.output.split()[-1])
 
-    def served(self, arguments: list[str], output: str, status: int = 0,
-               then: Callable[[], None] = lambda: None) -> Taken:
+    def served(
+        self,
+        arguments: list[str],
+        output: str,
+        status: int = 0,
+        then: Callable[[], None] = lambda: None,
+    ) -> Taken:
         """Times a client of the server. `then` closes the connections that it leaves open."""
         self.server.settle()
         before = self.server.group.seconds()
@@ -136,10 +167,17 @@ def least_supervisors(directory: pathlib.Path, cores: int, count: int) -> float:
             files.mkdir()
             frames, says = files / "frames", files / "says"
             frames.write_text("".join(f"exchange k{number}\n" for number in range(count)))
-            running.append((says, subprocess.Popen(
-                ["sh", HERE / "least_supervisor.sh"], cwd=files,
-                stdin=stack.enter_context(open(frames)),
-                stderr=stack.enter_context(open(says, "w")))))
+            running.append(
+                (
+                    says,
+                    subprocess.Popen(
+                        ["sh", HERE / "least_supervisor.sh"],
+                        cwd=files,
+                        stdin=stack.enter_context(open(frames)),
+                        stderr=stack.enter_context(open(says, "w")),
+                    ),
+                )
+            )
         for _, process in running:
             process.wait()
         seconds = time.monotonic() - start

@@ -23,8 +23,14 @@ ADDRESS = "127.0.0.1"
 class Server:
     """A running sshd. `user(shell)` names whom to log in as."""
 
-    def __init__(self, directory: pathlib.Path, port: int, users: dict[str, str], pid: int,
-                 group: accounting.Group):
+    def __init__(
+        self,
+        directory: pathlib.Path,
+        port: int,
+        users: dict[str, str],
+        pid: int,
+        group: accounting.Group,
+    ):
         self.directory = directory
         self.port = port
         self._users = users
@@ -42,8 +48,13 @@ class Server:
     @property
     def client_options(self) -> list[str]:
         """For OpenSSH's `ssh` and `scp`, in place of the user's own configuration."""
-        settings = [f"Port={self.port}", f"IdentityFile={self.identity}", "IdentitiesOnly=yes",
-                    f"UserKnownHostsFile={self.known_hosts}", "BatchMode=yes"]
+        settings = [
+            f"Port={self.port}",
+            f"IdentityFile={self.identity}",
+            "IdentitiesOnly=yes",
+            f"UserKnownHostsFile={self.known_hosts}",
+            "BatchMode=yes",
+        ]
         return ["-F", os.devnull] + [f"-o{setting}" for setting in settings]
 
     def user(self, shell: str) -> str | None:
@@ -88,16 +99,30 @@ def server(shells: list[str], group: accounting.Group):
         users = _users(directory, shells, made)
         for name in ("identity", "host"):
             subprocess.run(
-                ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "bench", "-f",
-                 directory / name], check=True)
+                [
+                    "ssh-keygen",
+                    "-q",
+                    "-t",
+                    "ed25519",
+                    "-N",
+                    "",
+                    "-C",
+                    "bench",
+                    "-f",
+                    directory / name,
+                ],
+                check=True,
+            )
         port = _free_port()
         key = (directory / "host.pub").read_text().split()[:2]
         (directory / "known_hosts").write_text(f"[{ADDRESS}]:{port} {' '.join(key)}\n")
         (directory / "sshd_config").write_text(_configuration(directory, port))
         with open(directory / "log", "wb") as log:
             process = subprocess.Popen(
-                ["/usr/sbin/sshd", "-D", "-e", "-f", directory / "sshd_config"], stderr=log,
-                preexec_fn=group.enter)
+                ["/usr/sbin/sshd", "-D", "-e", "-f", directory / "sshd_config"],
+                stderr=log,
+                preexec_fn=group.enter,
+            )
         _await(port, process, directory / "log")
         yield Server(directory, port, users, process.pid, group)
     finally:
@@ -124,10 +149,14 @@ def _mount(directory: pathlib.Path) -> bool:
     image = directory / "homes.img"
     with open(image, "wb") as file:
         file.truncate(3 << 30)
-    for command in (["mkfs.ext4", "-q", "-F", image],
-                    ["mount", "-o", "loop", image, directory / "homes"]):
+    for command in (
+        ["mkfs.ext4", "-q", "-F", image],
+        ["mount", "-o", "loop", image, directory / "homes"],
+    ):
         if subprocess.run(command, stderr=subprocess.DEVNULL, check=False).returncode:
-            print(f"homes are on the file system of {directory.parent}: none of their own can be mounted")
+            print(
+                f"homes are on the file system of {directory.parent}: none of their own can be mounted"
+            )
             return False
     return True
 
@@ -146,8 +175,24 @@ def _users(directory: pathlib.Path, shells: list[str], made: list[str]) -> dict[
         # `*` is a password that nobody has; a locked account could not log in with a key either.
         # The usual system uids are those of containers' services too, and userdel refuses a uid in use.
         subprocess.run(
-            ["useradd", "--system", "--no-create-home", "--home-dir", home, "--shell", shell,
-             "-K", "SYS_UID_MIN=54400", "-K", "SYS_UID_MAX=54499", "--password", "*", name], check=True)
+            [
+                "useradd",
+                "--system",
+                "--no-create-home",
+                "--home-dir",
+                home,
+                "--shell",
+                shell,
+                "-K",
+                "SYS_UID_MIN=54400",
+                "-K",
+                "SYS_UID_MAX=54499",
+                "--password",
+                "*",
+                name,
+            ],
+            check=True,
+        )
         made.append(name)
         entry = pwd.getpwnam(name)
         os.chown(home, entry.pw_uid, entry.pw_gid)
@@ -157,11 +202,22 @@ def _users(directory: pathlib.Path, shells: list[str], made: list[str]) -> dict[
 
 def _configuration(directory: pathlib.Path, port: int) -> str:
     lines = [
-        f"Port {port}", f"ListenAddress {ADDRESS}", f"HostKey {directory}/host",
-        f"PidFile {directory}/pid", f"AuthorizedKeysFile {directory}/identity.pub",
-        "UsePAM no", "StrictModes no", "PasswordAuthentication no",
-        "KbdInteractiveAuthentication no", "MaxStartups 1000", "MaxSessions 1000", "UseDNS no",
-        "PrintMotd no", "PrintLastLog no", "LogLevel ERROR", "Subsystem sftp internal-sftp",
+        f"Port {port}",
+        f"ListenAddress {ADDRESS}",
+        f"HostKey {directory}/host",
+        f"PidFile {directory}/pid",
+        f"AuthorizedKeysFile {directory}/identity.pub",
+        "UsePAM no",
+        "StrictModes no",
+        "PasswordAuthentication no",
+        "KbdInteractiveAuthentication no",
+        "MaxStartups 1000",
+        "MaxSessions 1000",
+        "UseDNS no",
+        "PrintMotd no",
+        "PrintLastLog no",
+        "LogLevel ERROR",
+        "Subsystem sftp internal-sftp",
         f"SetEnv {_mark(directory)}",
     ]
     if os.getuid() == 0:
@@ -187,8 +243,11 @@ def _await(port: int, process: subprocess.Popen, log: pathlib.Path) -> None:
 def _end_processes(directory: pathlib.Path) -> None:
     """Whatever this server's sessions left. Not by uid: a container's processes may have the same."""
     for _ in range(50):
-        left = [int(path.name) for path in pathlib.Path("/proc").iterdir()
-                if path.name.isdigit() and _mark(directory).encode() in _environment(path)]
+        left = [
+            int(path.name)
+            for path in pathlib.Path("/proc").iterdir()
+            if path.name.isdigit() and _mark(directory).encode() in _environment(path)
+        ]
         if not left:
             return
         for pid in left:

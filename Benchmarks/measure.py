@@ -36,18 +36,42 @@ import year
 
 HOSTS = 30
 PLAIN, SLOW = "/bin/sh", "/bin/bash"
-CASES = ["20", "100", "slow", "busy", "job", "sudo", "upload", "limited", "far", "trips", "fleet", "tree",
-         "hosts", "rolling", "large", "memory", "viewers", "year", "test", "throwaway", "patroni", "help"]
+CASES = [
+    "20",
+    "100",
+    "slow",
+    "busy",
+    "job",
+    "sudo",
+    "upload",
+    "limited",
+    "far",
+    "trips",
+    "fleet",
+    "tree",
+    "hosts",
+    "rolling",
+    "large",
+    "memory",
+    "viewers",
+    "year",
+    "test",
+    "throwaway",
+    "patroni",
+    "help",
+]
 GOALS = {"20": (0.7, 1.0), "100": (0.9, 0.9), "slow": (0.2, 0.2), "busy": (0.2, 0.2)}
 START_UP = 0.2
 # Start-up files that take so many seconds: one sleeps, one computes until it has used that much.
 START_UPS = {
     "slow": ("that sleeps for 0.2 s", "sleep 0.2\n"),
-    "busy": ("that computes for 0.2 s",
-             # Fields 14 and 15 of its own stat: its processor time, in 1/100 s.
-             "while read -r -a s </proc/$$/stat && ((s[13] + s[14] < 20)); do\n"
-             "  for ((i = 0; i < 500; i++)); do :; done\n"
-             "done\nunset s i\n"),
+    "busy": (
+        "that computes for 0.2 s",
+        # Fields 14 and 15 of its own stat: its processor time, in 1/100 s.
+        "while read -r -a s </proc/$$/stat && ((s[13] + s[14] < 20)); do\n"
+        "  for ((i = 0; i < 500; i++)); do :; done\n"
+        "done\nunset s i\n",
+    ),
 }
 
 
@@ -57,15 +81,21 @@ def main() -> None:
     signal.signal(signal.SIGHUP, end)
     parser = argparse.ArgumentParser(prog="make bench")
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--megabytes", type=int, default=50, help="that each host prints in `memory`")
+    parser.add_argument(
+        "--megabytes", type=int, default=50, help="that each host prints in `memory`"
+    )
     parser.add_argument("--hosts", type=int, default=500, help="for `hosts` and `rolling`")
     parser.add_argument("--fleet", type=int, default=1000, help="hosts, for `fleet`")
     parser.add_argument("--tasks", type=int, default=30_000, help="for `large`")
     parser.add_argument("--stored", type=int, default=10_000, help="runs, for `viewers`")
     parser.add_argument("--year-runs", type=int, default=105_120, help="for `year`")
-    parser.add_argument("--year-part", action="append", choices=year.PARTS, help="only this part of `year`")
+    parser.add_argument(
+        "--year-part", action="append", choices=year.PARTS, help="only this part of `year`"
+    )
     parser.add_argument("--upload-megabytes", type=int, default=500)
-    parser.add_argument("--keep", metavar="DIR", help="copy the state of `large` to this new directory")
+    parser.add_argument(
+        "--keep", metavar="DIR", help="copy the state of `large` to this new directory"
+    )
     parser.add_argument("case", nargs="*", metavar="CASE", help=" ".join(CASES))
     options = parser.parse_args()
     cases = options.case or [case for case in CASES if case != "busy"]
@@ -79,8 +109,10 @@ def main() -> None:
         parser.error("`sudo` needs root, and sudo: apt-get install sudo")
     if "far" in cases and not shutil.which("rsync"):
         parser.error("`far` needs rsync: apt-get install rsync")
-    print(f"{platform.system()} {platform.release()}, {os.cpu_count()} cores, "
-          f"load {os.getloadavg()[0]:.1f}; /bin/sh is {os.path.realpath('/bin/sh')}")
+    print(
+        f"{platform.system()} {platform.release()}, {os.cpu_count()} cores, "
+        f"load {os.getloadavg()[0]:.1f}; /bin/sh is {os.path.realpath('/bin/sh')}"
+    )
     table: list[rows.Row] = []
     try:
         with accounting.group() as group, loopback.server([PLAIN, SLOW], group) as server:
@@ -91,8 +123,9 @@ def main() -> None:
         print(f"\n{rows.table(table)}")
 
 
-def measure(server: loopback.Server, user: str, case: str,
-            options: argparse.Namespace) -> Iterable[rows.Row]:
+def measure(
+    server: loopback.Server, user: str, case: str, options: argparse.Namespace
+) -> Iterable[rows.Row]:
     rounds = options.rounds
     if case in ("20", "100"):
         return compare(server, user, f"{HOSTS} hosts × {case} steps", case, int(case), rounds)
@@ -134,7 +167,9 @@ def measure(server: loopback.Server, user: str, case: str,
     if case == "viewers":
         return viewers.measure(server, user, options.stored)
     if case == "year":
-        return year.measure(server, user, options.year_runs, options.year_part or year.PARTS, rounds)
+        return year.measure(
+            server, user, options.year_runs, options.year_part or year.PARTS, rounds
+        )
     if case == "memory":
         return memory(server, user, options.megabytes)
     return start_up(server.directory, rounds)
@@ -152,8 +187,9 @@ def known(server: loopback.Server, shell: str) -> str | None:
     return user
 
 
-def compare(server: loopback.Server, user: str, title: str, case: str, steps: int,
-            rounds: int) -> list[rows.Row]:
+def compare(
+    server: loopback.Server, user: str, title: str, case: str, steps: int, rounds: int
+) -> list[rows.Row]:
     site = contestants.Site(server, user, HOSTS, f"site-{case}")
     site.write_body("steps", site.counted_steps(steps))
     bare = []
@@ -180,12 +216,25 @@ def compare(server: loopback.Server, user: str, title: str, case: str, steps: in
     ratio("against parallel-ssh without Python's start", ours, bare, goal, limit)
     if case in ("slow", "100"):
         floor(site, steps, ours, theirs, START_UP if case == "slow" else 0)
-    return [rows.compared(case, title, [taken.seconds for taken in ours], "parallel-ssh",
-                          [taken.seconds for taken in theirs], str(goal))]
+    return [
+        rows.compared(
+            case,
+            title,
+            [taken.seconds for taken in ours],
+            "parallel-ssh",
+            [taken.seconds for taken in theirs],
+            str(goal),
+        )
+    ]
 
 
-def floor(site: contestants.Site, steps: int, ours: list[contestants.Taken],
-          theirs: list[contestants.Taken], start_up_file: float) -> None:
+def floor(
+    site: contestants.Site,
+    steps: int,
+    ours: list[contestants.Taken],
+    theirs: list[contestants.Taken],
+    start_up_file: float,
+) -> None:
     """What is left of reprise's time if engine and journal cost nothing, and its supervisor did only
     what it has to (least_supervisor.sh); and with reprise's own process as it is.
 
@@ -201,7 +250,8 @@ def floor(site: contestants.Site, steps: int, ours: list[contestants.Taken],
     logins, frames = zip(*works)
     actions = statistics.median(
         contestants.least_supervisors(site.server.home(SLOW), cores, exchanges // cores)
-        for _ in range(3))
+        for _ in range(3)
+    )
     parts = [
         (median_of(logins, "server"), f"of sshd for {HOSTS} logins"),
         (median_of(logins, "client"), "of a bare client for them"),
@@ -211,13 +261,17 @@ def floor(site: contestants.Site, steps: int, ours: list[contestants.Taken],
     least = sum(seconds for seconds, _ in parts) / cores + start_up_file + actions
     own = statistics.median(taken.processor for taken in ours) - parts[1][0] - parts[3][0]
     whole = statistics.median(taken.seconds for taken in theirs)
-    print(f"  floor: {least:.2f} s, {least / whole:.2f} of parallel-ssh's time, without engine and journal; "
-          f"{least + own / cores:.2f} s, {(least + own / cores) / whole:.2f}, with reprise's own process:")
+    print(
+        f"  floor: {least:.2f} s, {least / whole:.2f} of parallel-ssh's time, without engine and journal; "
+        f"{least + own / cores:.2f} s, {(least + own / cores) / whole:.2f}, with reprise's own process:"
+    )
     parts.append((own, "of reprise's process besides"))
     for seconds, what in parts:
         print(f"    {seconds / cores:.3f} s {what} ({seconds:.3f} s of processor time)")
-    print(f"    {start_up_file:.3f} s the last host's start-up file\n"
-          f"    {actions:.3f} s {exchanges} actions under a supervisor that does the least, on all cores")
+    print(
+        f"    {start_up_file:.3f} s the last host's start-up file\n"
+        f"    {actions:.3f} s {exchanges} actions under a supervisor that does the least, on all cores"
+    )
 
 
 def median_of(works: tuple[server_work.Work, ...], which: str) -> float:
@@ -228,23 +282,30 @@ def processor(name: str, taken: list[contestants.Taken]) -> None:
     own = statistics.median(one.processor for one in taken)
     in_all = [one.processor_in_all for one in taken if one.processor_in_all is not None]
     if in_all:
-        print(f"  {name:<24} processor time {statistics.median(in_all):6.2f} s with sshd and its "
-              f"shells, {own:.2f} s by itself")
+        print(
+            f"  {name:<24} processor time {statistics.median(in_all):6.2f} s with sshd and its "
+            f"shells, {own:.2f} s by itself"
+        )
 
 
-def ratio(what: str, ours: list[contestants.Taken], theirs: list[float], goal: float,
-          limit: float) -> None:
+def ratio(
+    what: str, ours: list[contestants.Taken], theirs: list[float], goal: float, limit: float
+) -> None:
     mine = [taken.seconds for taken in ours]
     of_medians = statistics.median(mine) / statistics.median(theirs)
     of_rounds = statistics.median(one / other for one, other in zip(mine, theirs))
     verdict = "goal met" if of_medians <= goal else "limit met" if of_medians <= limit else "missed"
-    print(f"  ratio, {what}: {of_medians:.2f} (median of the rounds' ratios {of_rounds:.2f}); "
-          f"goal {goal}, limit {limit}: {verdict}")
+    print(
+        f"  ratio, {what}: {of_medians:.2f} (median of the rounds' ratios {of_rounds:.2f}); "
+        f"goal {goal}, limit {limit}: {verdict}"
+    )
 
 
 def row(name: str, values: list[float], unit: str) -> None:
-    print(f"  {name:<24} median {statistics.median(values):7.3f} {unit}   "
-          f"min {min(values):7.3f}   max {max(values):7.3f}")
+    print(
+        f"  {name:<24} median {statistics.median(values):7.3f} {unit}   "
+        f"min {min(values):7.3f}   max {max(values):7.3f}"
+    )
 
 
 def start_up(directory: pathlib.Path, rounds: int) -> list[rows.Row]:
@@ -273,8 +334,10 @@ def memory(server: loopback.Server, user: str, megabytes: int) -> list[rows.Row]
             wrong += hashlib.file_digest(file, "sha256").hexdigest() != expected
     print(f"\n{HOSTS} hosts x one step that prints {megabytes} MB (goal under 150 MB resident)")
     verdict = "goal met" if taken.peak_bytes < 150e6 else "missed"
-    print(f"  peak resident {taken.peak_bytes / 1e6:.0f} MB: {verdict}; {taken.seconds:.1f} s; "
-          f"output exact in `logs` on {HOSTS - wrong} of {HOSTS} hosts")
+    print(
+        f"  peak resident {taken.peak_bytes / 1e6:.0f} MB: {verdict}; {taken.seconds:.1f} s; "
+        f"output exact in `logs` on {HOSTS - wrong} of {HOSTS} hosts"
+    )
     if wrong:
         sys.exit("an output is not what was printed")
     work = f"{HOSTS} hosts that print {megabytes} MB each: peak memory"

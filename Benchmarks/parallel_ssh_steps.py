@@ -14,7 +14,8 @@ def main() -> int:
     address, port, user, key, hosts, steps, command = sys.argv[1:]
     start = time.monotonic()
     client = ParallelSSHClient(
-        [address] * int(hosts), user=user, port=int(port), pkey=key, allow_agent=False)
+        [address] * int(hosts), user=user, port=int(port), pkey=key, allow_agent=False
+    )
     for _ in range(int(steps)):
         output = client.run_command(command)
         client.join(output)

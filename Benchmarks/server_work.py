@@ -61,8 +61,7 @@ def _since(before: Work, server: loopback.Server) -> Work:
 
 
 def _login(server: loopback.Server, user: str, stack: contextlib.ExitStack) -> Session:
-    connection = stack.enter_context(
-        socket.create_connection((loopback.ADDRESS, server.port), 10))
+    connection = stack.enter_context(socket.create_connection((loopback.ADDRESS, server.port), 10))
     session = Session()
     session.set_timeout(10_000)
     session.handshake(connection)

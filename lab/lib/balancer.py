@@ -2,6 +2,7 @@
 
 balancer.py ADDRESS PORT TARGET…
 """
+
 import asyncio
 import itertools
 import sys

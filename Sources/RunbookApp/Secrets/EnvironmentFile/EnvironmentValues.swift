@@ -38,7 +38,9 @@ struct EnvironmentValues {
   {
     let value: Result<String, Refusal>
     do throws(Refusal) {
-      if !isQuoted {
+      if let text = Self.plain(written, isQuoted: isQuoted) {
+        value = .success(text)
+      } else if !isQuoted {
         value = .success(try bare(written, after: sign))
       } else if written.utf8.first == UInt8(ascii: "'") {
         value = .success(try singleQuoted(written))
@@ -50,6 +52,16 @@ struct EnvironmentValues {
     }
     earlier[name] = value
     return value
+  }
+
+  /// Most values have no character with a meaning, and need none of the slow patterns below.
+  private static func plain(_ written: Substring, isQuoted: Bool) -> String? {
+    let text: Substring = isQuoted ? inner(written) : written
+    let isPlain: Bool = text.utf8.allSatisfy { (byte: UInt8) -> Bool in
+      if "\\'\"$`".utf8.contains(byte) { return false }
+      return isQuoted || byte > 0x20 && byte < 0x7F && !"#;~".utf8.contains(byte)
+    }
+    return isPlain ? String(text) : nil
   }
 
   private mutating func bare(_ written: Substring, after sign: Substring) throws(Refusal) -> String
