@@ -42,14 +42,23 @@ static const struct {
   {"Actions/lock.sh", (Text){
 #embed "Actions/lock.sh" suffix(, 0)
   }},
+  {"Actions/login.sh", (Text){
+#embed "Actions/login.sh" suffix(, 0)
+  }},
   {"Actions/lot.sh", (Text){
 #embed "Actions/lot.sh" suffix(, 0)
+  }},
+  {"Actions/merge.sh", (Text){
+#embed "Actions/merge.sh" suffix(, 0)
   }},
   {"Actions/plain.sh", (Text){
 #embed "Actions/plain.sh" suffix(, 0)
   }},
   {"Actions/report.sh", (Text){
 #embed "Actions/report.sh" suffix(, 0)
+  }},
+  {"Actions/sshd.sh", (Text){
+#embed "Actions/sshd.sh" suffix(, 0)
   }},
   {"Actions/stash.sh", (Text){
 #embed "Actions/stash.sh" suffix(, 0)
@@ -59,6 +68,9 @@ static const struct {
   }},
   {"Actions/tree.sh", (Text){
 #embed "Actions/tree.sh" suffix(, 0)
+  }},
+  {"Actions/turn.sh", (Text){
+#embed "Actions/turn.sh" suffix(, 0)
   }},
   {"Actions/undo.sh", (Text){
 #embed "Actions/undo.sh" suffix(, 0)

@@ -62,6 +62,11 @@ extension ExchangeBuilder {
         sourceMode: step.sourceMode))
     if step.validate != nil { values["reprise_validate"] = "yes" }
     values["reprise_parents"] = step.parentsMode
+    if case .stash? = step.action, let host = state.site(of: id).name.flatMap(state.host(named:)),
+      host.route == nil
+    {
+      values["reprise_by_ssh"] = "yes"
+    }
     if action.handover != nil { values["reprise_handover"] = action.name }
     if action.rollback != nil {
       values["reprise_mark"] = state.mark(of: id)

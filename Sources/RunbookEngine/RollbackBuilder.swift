@@ -42,6 +42,8 @@ struct RollbackBuilder {
     if !fileGuard.isEmpty {
       exchange.environment.merge(LaterWork(after: id, in: present.state, now: now).variables) { $1 }
     }
+    exchange.environment["reprise_siblings"] = SiblingLines.checksums(
+      for: id, step, in: present.state)
     if step.rollback == .byAction {
       exchange.environment["reprise_done"] = hasLeftSomething(before: attempt.key) ? "yes" : ""
       if let task = present.state.tasks[id], task.isBackupGone, task.isDecided {

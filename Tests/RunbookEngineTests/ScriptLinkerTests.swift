@@ -45,7 +45,7 @@ import Testing
       Resource.upload, Resource.tree, Resource.line,
       Resource.difference, Resource.stash, Resource.lock,
       Resource.history, Resource.compare, Resource.undo,
-      Resource.edit,
+      Resource.edit, Resource.sshd, Resource.turn, Resource.merge, Resource.login,
       Resource.lot, Resource.left, Resource.report,
       Resource.handover,
     ]

@@ -118,13 +118,13 @@ struct FileHistoryTests {
       """#)
   }
 
-  @Test func anEditBetweenTwoAttemptsSurvivesUntilSomeoneDecides() async throws {
+  @Test func anEditBetweenTwoAttemptsSurvivesTheRollback() async throws {
     try await Workplace().expect(
       #"step set { write "HERE/f" { line "a=1" } check `test -e HERE/ok` }"#,
       #"""
       echo base > f; ends 1 run work; printf 'base\nmine\n' > f; touch ok
-      ends 0 resume --rerun set; ends 75 rollback work --yes; has f 'base\nmine\na=1\n'
-      ends 0 resume --rerun set; has f 'base\n'; grep -r mine "$kept"
+      ends 0 resume --rerun set; has f 'base\nmine\na=1\n'
+      ends 0 rollback work --yes; has f 'base\nmine\n'
       """#)
   }
 

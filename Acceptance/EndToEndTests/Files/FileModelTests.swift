@@ -72,7 +72,7 @@ private struct FileStory {
     }
     for number in 0..<Int.random(in: 3...6, using: &choices) { changes.append(try change(number)) }
     let firsts = Self.files.map {
-      #"step first-\#($0) { write "HERE/live/\#($0)" { line "first" } }"#
+      #"step first-\#($0) { write "HERE/live/\#($0)" { content "k=0\nx=0\nfirst\n" } }"#
     }
     var steps = firsts + [#"step go { confirm "Go on?" }"#]
     for (number, change) in changes.enumerated() {

@@ -163,7 +163,7 @@ struct RestoredTests {
   func whatANoRollbackStepWroteIsNotDisplacedUnasked(_ later: String) async throws {
     try await Workplace().expect(
       """
-      step tune { write "HERE/conf" { line "workers 8" } }
+      step tune { write "HERE/conf" { content "workers 8\\n" } }
       step rotate { run `echo "password new" >> HERE/conf` no rollback "the old password is revoked" }
       \(later)
       """,

@@ -1,5 +1,5 @@
 # Finds the versions of a written file that no step of the run has left. Changes nothing. Needs files.sh, inode.sh,
-# history.sh and write.sh before it, and undo.sh.
+# history.sh and write.sh before it, and undo.sh and merge.sh.
 #
 # In:  reprise_idle   the periods in which the step's `apply`, or other steps that are being undone, may have changed
 #                     the file, each as FROM:TO in milliseconds ago; empty if there were none
@@ -117,7 +117,7 @@ reprise_compare_record() {
     echo "$_path was removed or moved, and then written again"
     exit 1
   fi
-  if [ -n "$_void$_cover" ]; then return 0; fi
+  if [ -n "$_void$_cover" ] || { [ -n "$_gaps" ] && reprise_is_mergeable; }; then return 0; fi
   for _gap in $_gaps; do
     _changed=${_kept%/*}/$_gap/was/$_name
     if [ "$_gap" = now ]; then _changed=$_path; fi
@@ -132,6 +132,12 @@ reprise_compare_record() {
     exit 1
   fi
 }
+
+# Whether the record _kept is a line edit, and what others have changed since does not concern its lines.
+reprise_is_mergeable() (
+  trap 'rm -rf -- "$_kept/merge"' EXIT
+  reprise_can_merge && reprise_has_own_lines
+) 2> /dev/null
 
 # Reports the backups that a rollback of the task would lack.
 reprise_compare_backups() {

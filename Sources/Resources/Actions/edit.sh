@@ -1,17 +1,14 @@
-# Sets and removes lines of a text file. Needs files.sh before it.
+# Sets and removes lines of a text file. Needs files.sh and sshd.sh before it.
 #
 # In:  reprise_edits   four lines for each edit: `set` or `remove`, `[` and an INI section, an extended regular expression,
 #                      and the line. Any but the first may be empty. After `set`, a blank and another expression name the line
 #                      above which it must stand
+#      _is_repeat      not empty if a rollback repeats the edits, which other files must not prevent
 #
 # Every edit sees the file as it was, and none touches a line that another one sets. So a second pass changes nothing.
 #
 # INI dialects differ in how a value continues and in which spellings of a key are the same. The file's name tells some
 # of them. Where an edit depends on the dialect and that is not known, the edit is refused.
-#
-# sshd takes the first value of most keywords, and every line after a `Match` belongs to that block. So a global line goes above
-# the first `Match`, and above any other value of its keyword. A line is global unless it is indented, or its step sets a `Match`
-# before it.
 
 # shellcheck disable=SC2154 # `_path` and `reprise_…` come from the other files and the engine
 
@@ -20,6 +17,7 @@ reprise_edit() {
   _status=0
   {
     reprise_find_matches "$1"
+    reprise_list_sshd_context "$1"
     echo
     # awk can't hold NUL, or see whether the last line has its line break.
     tr '\000' '\001' < "$1" && printf '\n.\n'
@@ -35,6 +33,7 @@ reprise_edit() {
     9) echo "the key in $_path is indented below an empty value, and may be part of that: use \`matching\`" ;;
     10) echo "no line of $_path matches the pattern of \`before\`" ;;
     11) echo "$_path has this setting only in a Match block: indent the line to edit it there, or move it above the blocks" ;;
+    12) ;;
     *) echo "$_path can't be read, or a pattern for it is invalid" ;;
   esac >&2
   exit 65
@@ -68,7 +67,7 @@ reprise_match() {
 #   escaped[n]    the line before n ends with a backslash. In a file that may not be INI, nothing else continues a line
 #   nested[n]     the line n is indented below a key without a value
 #   added[n]      the new lines after the line n. They begin with an empty one if n ends with a backslash
-#   placeBefore   like placeGlobal: the line to replace, or -1 once it has added the line and removed it from further down
+#   placeBefore   the line to replace, or -1 once it has added the line and removed it from further down
 #   placed[n]     the line n is set by an edit with `before`. It is no anchor, or two such lines would keep changing places
 #   mayBeKey      whether a line that is indented below the line `first` could also be a key or a flag of its own
 #   isOpenValue   whether the value that starts in the line `first` lacks a closing bracket or quote before the line n
@@ -84,7 +83,8 @@ reprise_apply_edits() {
     *) _dialect= ;;
   esac
   case $_path in *.ini | *.cfg) _is_ini=1 ;; *) _is_ini=0 ;; esac
-  reprise_edits=$reprise_edits LC_ALL=C awk -v dialect="$_dialect" -v isIni="$_is_ini" '
+  reprise_define_sshd_rules
+  reprise_edits=$reprise_edits _path=$_path LC_ALL=C awk -v dialect="$_dialect" -v isIni="$_is_ini" -v isRepeat="${_is_repeat-}" "$_sshd_rules"'
     function trim(text) { sub(/^[ \t]+/, "", text); sub(/[ \t]+$/, "", text); return text }
     function withoutTail(text) { sub("([ \t\r]|\302\240)+$", "", text); return text "" }
     function hasKey(text) { return index(text, "=") || dialect == "" && text ~ /:[ \t]|:$/ }
@@ -114,34 +114,6 @@ reprise_apply_edits() {
     function covers(e, n) { return (e in global) ? n < firstMatch : isInSection(e, n) }
     function isInSection(e, n) {
       return section[e] == "" || folded(within[n]) == folded(section[e]) && !(n in header)
-    }
-    function keyword(text) { sub(/^[ \t]+/, "", text); sub(/[ \t=].*/, "", text); return tolower(text) }
-    function findGlobals(e, n) {
-      for (firstMatch = 1; firstMatch <= count && keyword(text[firstMatch]) != "match"; firstMatch++) continue
-      for (lastGlobal = firstMatch - 1; firstMatch <= count && lastGlobal > 0 && isBare(lastGlobal); lastGlobal--) continue
-      for (e = 1; e <= edits; e++) {
-        if (verb[e] != "set") continue
-        if (keyword(line[e]) == "match") return
-        if (section[e] == "" && line[e] ~ /^[A-Za-z]/) global[e] = 1
-      }
-    }
-    function rival(e, n) {
-      if (keyword(line[e]) ~ /^(acceptenv|(allow|deny)(groups|users)|host(certificate|key)|include|listenaddress|port|subsystem)$/) return 0
-      for (n = 1; n < firstMatch; n++) if (keyword(text[n]) == keyword(line[e])) return n in taken || n in wanted && text[n] != line[e] ? 0 : n
-      return 0
-    }
-    function requireNotInBlock(e, n) {
-      for (n = firstMatch + 1; n <= count; n++) if (!isBare(n) && (text[n] == line[e] || (e, n) in matches)) exit 11
-    }
-    function placeGlobal(e, n, first) {
-      first = rival(e)
-      if (first && fits(e, first)) return first
-      if (n && (!first || n < first)) return n
-      if (!n && !first) requireNotInBlock(e)
-      if (n && !isBare(n)) gone[n] = e
-      n = first ? first - 1 : lastGlobal
-      if (!(("", line[e]) in done)) added[n] = added[n] line[e] eol
-      return -1
     }
     function placeBefore(e, anchor, n) {
       for (anchor = 1; anchor <= count && !((-e, anchor) in matches && isInSection(e, anchor) && !fits(e, anchor) && !(anchor in placed)); anchor++) continue
@@ -284,6 +256,7 @@ reprise_apply_edits() {
       for (e = 1; e <= edits; e++) for (n = 1; n <= count && verb[e] == "set"; n++) if (covers(e, n) && text[n] == line[e]) { wanted[n] = 1; if (e in anchored) placed[n] = 1 }
       for (e = 1; e <= edits; e++) if (verb[e] == "set") { set(e); done[section[e], line[e]] = 1 }
       for (e = 1; e <= edits; e++) for (n = 1; n <= count && verb[e] == "remove"; n++) if (!(n in wanted) && fits(e, n)) { requireOwnKey(e, n); gone[n] = e }
+      for (e = 1; e <= edits; e++) if (e in global) dropOtherValues(e)
       for (n = 1; n <= count; n++) {
         if (n in head || !(n in gone || n in replaced)) continue
         isInIni = isIni || section[n in gone ? gone[n] : taken[n]] != ""
@@ -291,6 +264,7 @@ reprise_apply_edits() {
         dropRest(n, isInIni)
       }
       for (e = 1; e <= edits; e++) requireOneSpelling(e)
+      for (e = 1; e <= edits && isRepeat == ""; e++) if (e in global) requireEffect(e)
       printf "%s", mark
       emit(added[0])
       for (n = 1; n <= count + 1; n++) {

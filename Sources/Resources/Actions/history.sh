@@ -18,6 +18,7 @@
 #      spare            the path of a copy of was/NAME beside the file, if only the file is on a volume
 #      inode            of the file's directory, if another user could swap that
 #      replaced…/NAME   a version that no step wrote, and that a rollback has replaced
+#      merge/           scratch files of merge.sh
 #      undoing          a rollback has begun to rewrite the records that follow
 #      void             such a rollback did not find this change in the file; lines of its KEY-N and the former `before`
 #      purged           the old version was deleted by `stash --purge` or `gc`

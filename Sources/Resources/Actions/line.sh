@@ -1,5 +1,5 @@
 # Edits lines of a file: a `write` whose content is computed from the file itself. Needs files.sh, inode.sh,
-# history.sh, write.sh, plain.sh and edit.sh before it.
+# history.sh, write.sh, plain.sh, edit.sh and turn.sh before it.
 #
 # In:  reprise_edit_count   the number of edits in reprise_edits
 #      reprise_creates      not empty if a missing file counts as an empty one
@@ -36,5 +36,7 @@ content() {
 
 reprise_set_line() {
   reprise_lock_store make
-  reprise_write
+  if [ -n "${reprise_parents-}" ]; then reprise_make_parents; fi
+  reprise_target
+  reprise_in_turn reprise_write
 }

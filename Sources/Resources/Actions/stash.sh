@@ -1,4 +1,4 @@
-# Moves files aside under the run's name, and back. Needs files.sh and acl.sh before it.
+# Moves files aside under the run's name, and back. Needs files.sh, acl.sh and login.sh before it.
 #
 # In:  reprise_globs    one pattern a line, which begins with / or ~/
 #      reprise_to       the destination, or empty: beside the pattern's directory
@@ -177,6 +177,7 @@ reprise_must_stay() {
 
 reprise_check() {
   [ -d "$directory" ] || return 0
+  reprise_spare_login
   reprise_open_stash
   [ -z "$is_inside" ] || return 0
   here=$(reprise_device "$directory")
@@ -480,6 +481,7 @@ reprise_foresee_one() {
     echo "$line matches nothing that $(id -un) can see" >&2
     exit 66
   fi
+  reprise_spare_login
   reprise_with "$way" reprise_must_stay
   reprise_may_stash || exit 64
 }

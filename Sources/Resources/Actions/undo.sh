@@ -1,12 +1,16 @@
 # Takes a task's changes out of a file, and leaves those of other tasks in it. Needs files.sh, inode.sh, history.sh,
-# write.sh, edit.sh and compare.sh before it.
+# write.sh, edit.sh, turn.sh, merge.sh and compare.sh before it.
 #
 # In:  reprise_done   not empty if the step succeeded, so a record or a note must exist
 #      reprise_leave  not empty if the operator has decided to leave the files whose backups are gone
 #
 # The file's history continues as if the task had not run: later line edits are repeated on the version that the task
 # replaced, and their records get the versions that they would have found. The task's own record goes last, so an
-# interrupted rollback can be repeated.
+# interrupted rollback can be repeated. Where somebody else has changed the file, a line edit continues from their version
+# (merge.sh).
+#
+# If the step has created the file and others have lines in it, the empty file .reprise-RUN.created.NAME beside it tells the
+# rollback that takes out the last line to remove both.
 
 # shellcheck disable=SC2154,SC2034 # variables are shared with the other files
 
@@ -29,12 +33,17 @@ reprise_keep_gaps() {
   for _gap in $_gaps; do
     _copy=${_kept%/*}/$_gap/was/$_name
     if [ "$_gap" = now ]; then _copy=$_file; fi
-    reprise_any_exists "$_copy" || continue
-    reprise_make_replaced
-    cp -a -- "$_copy" "$_replaced/"
-    reprise_sync -f "$_replaced"
-    echo "the replaced version of $_path is kept: $_replaced/$_name"
+    reprise_keep_version "$_copy" replaced
   done
+}
+
+# Keeps the file $1, if it exists, and calls it the $2 version.
+reprise_keep_version() {
+  reprise_any_exists "$1" || return 0
+  reprise_make_replaced
+  cp -a -- "$1" "$_replaced/"
+  reprise_sync -f "$_replaced"
+  echo "the $2 version of $_path is kept: $_replaced/$_name"
 }
 
 # Rebuilds the old file from its backup, in the private directory.
@@ -79,10 +88,16 @@ reprise_begin_empty() {
   if [ -f "../$_name" ] && [ ! -L "../$_name" ]; then reprise_copy_metadata "../$_name" "./$_name"; fi
 }
 
-# Repeats the line edits of the record $1 on ./$_name.
-reprise_repeat_edits() {
+# Sets reprise_edits to the line edits of the record $1.
+reprise_read_edits() {
   reprise_edits=$(cat -- "$1/edits" && echo .)
   reprise_edits=${reprise_edits%?.}
+}
+
+# Repeats the line edits of the record $1 on ./$_name.
+reprise_repeat_edits() {
+  reprise_read_edits "$1"
+  _is_repeat=yes
   { IFS= read -r _new_mode && IFS= read -r _new_owner; } < "$1/rights"
   reprise_create ./.reprise-next "$(cat -- "$_kept/flags" 2> /dev/null)"
   reprise_edit "./$_name" > ./.reprise-next
@@ -91,6 +106,10 @@ reprise_repeat_edits() {
   if [ -n "$_new_owner" ]; then reprise_change_owner "./$_name" "$_new_owner" "$_new_mode"; fi
   if [ -n "$_new_mode" ]; then chmod -- "$_new_mode" "./$_name"; fi
   reprise_require_no_obstacle "$_path"
+}
+
+# Notes that the change of the record $1 leads to ./$_name.
+reprise_add_left() {
   reprise_read_state "./$_name"
   echo "$_state" >> "$1/left"
   reprise_sync "$1/left"
@@ -115,20 +134,56 @@ reprise_rewind() {
   reprise_directory
   reprise_begin
   if [ -d "$_kept/was" ]; then reprise_rebuild; fi
-  if [ -z "$_passed$_cover" ]; then return 0; fi
+  _redone=
+  if [ -n "$_passed$_cover" ]; then reprise_rewind_later; fi
+  if [ -z "$_cover" ]; then reprise_cross_gap now "../$_name"; fi
+}
+
+# If a line edit is undone, and the record $1 has found changes of others in its version $2, continues from that.
+reprise_cross_gap() {
+  case $_is_merging:"$_gaps " in yes:*" $1 "*) reprise_resume_from "$2" "$_redone" ;; esac
+}
+
+reprise_rewind_later() {
   : > "$_kept/undoing"
   reprise_sync "$_kept"
   for _edit in $_passed; do
+    reprise_cross_gap "$_edit" "${_kept%/*}/$_edit/was/$_name"
     case "$_later " in
       *" $_edit "*)
         reprise_move_change "${_kept%/*}/$_edit"
         if [ ! -e "./$_name" ] && [ -e "$_kept/edits" ]; then reprise_begin_empty; fi
-        if [ -e "./$_name" ]; then reprise_repeat_edits "${_kept%/*}/$_edit"; fi
+        if [ -e "./$_name" ]; then
+          reprise_repeat_edits "${_kept%/*}/$_edit"
+          reprise_add_left "${_kept%/*}/$_edit"
+        fi
+        _redone="$_redone $_edit"
         ;;
       *) reprise_move_void "${_kept%/*}/$_edit" ;;
     esac
   done
-  if [ -n "$_cover" ]; then reprise_move_change "${_kept%/*}/$_cover"; fi
+  [ -n "$_cover" ] || return 0
+  reprise_cross_gap "$_cover" "${_kept%/*}/$_cover/was/$_name"
+  reprise_move_change "${_kept%/*}/$_cover"
+}
+
+# In the private directory: puts ./$_name in place and prints $1. If line edits of the run have created the file, and no line is
+# left, removes it instead.
+reprise_finish_undo() {
+  _created=.reprise-$reprise_run${reprise_tag-}.created
+  if [ "${#_name}" -le 200 ]; then _created=$_created.$_name; fi
+  _is_creator=
+  if [ -n "$_is_merging" ] && [ ! -e "$_kept/had" ]; then _is_creator=yes; fi
+  if [ ! -s "./$_name" ] && { [ -n "$_is_creator" ] || [ -e "../$_created" ]; }; then
+    rm -f -- "../$_name" "../$_created"
+    reprise_leave_closed
+    reprise_sync .
+    echo "removed $_path: it did not exist before"
+    return
+  fi
+  if [ -n "$_is_creator" ]; then : > "./$_created" && mv -f -- "./$_created" ..; fi
+  reprise_finish
+  echo "$1"
 }
 
 # Whether undoing the record _kept needs an old version that is gone. If so, reports that.
@@ -170,6 +225,12 @@ reprise_undo_record() {
   # Edits can't be repeated without a file, unless it was an edit that created it.
   if [ -z "$_cover" ] && [ -n "$_later" ] && [ ! -d "$_kept/was" ] && [ ! -e "$_kept/edits" ]; then _gaps="${_gaps% now} now"; fi
   reprise_keep_gaps
+  _is_merging=
+  if [ -z "$_void" ] && [ -n "$_gaps" ] && reprise_can_merge; then
+    _is_merging=yes
+    # The file will not have this version again either.
+    reprise_keep_version "$_kept/was/$_name" earlier
+  fi
   _state=$_now _next=now
   if [ -n "$_cover" ]; then
     reprise_rewind
@@ -179,11 +240,14 @@ reprise_undo_record() {
     reprise_is_idle_record "$_kept" || reprise_owe "$reprise_path" changed
     reprise_clear_leftovers
     echo "$_path is as it was before: nothing to undo"
+  elif [ -n "$_is_merging" ]; then
+    reprise_owe "$reprise_path" changed
+    reprise_rewind
+    reprise_finish_undo "took the step's lines back from $_path, and left the changes of others"
   elif [ -d "$_kept/was" ] || { [ -n "$_later" ] && [ -e "$_kept/edits" ]; }; then
     reprise_owe "$reprise_path" changed
     reprise_rewind
-    reprise_finish
-    echo "restored the old $_path${_later:+, with the lines that later steps have set}"
+    reprise_finish_undo "restored the old $_path${_later:+, with the lines that later steps have set}"
   else
     reprise_owe "$reprise_path" changed
     if [ -n "$_passed" ]; then (reprise_rewind); fi
@@ -197,6 +261,17 @@ reprise_undo_record() {
 # Rolls back a `write` or `upload`. One that was refused changed nothing and has no record.
 reprise_undo_write() {
   reprise_lock_store
+  if [ -n "${reprise_edits-}" ] && (reprise_target) 2> /dev/null; then
+    reprise_find_store
+    reprise_target
+    reprise_in_turn reprise_undo_records
+  else
+    reprise_undo_records
+  fi
+  reprise_undo_parents
+}
+
+reprise_undo_records() {
   reprise_count_records
   _undone=${_records#0}
   # An attempt that was killed while it made its record has changed nothing. Nor has one whose record is torn.
@@ -211,7 +286,6 @@ reprise_undo_write() {
     _records=$((_records - 1))
   done
   reprise_undo_unlogged
-  reprise_undo_parents
 }
 
 # Removes the directories that reprise_make_parents has created, the innermost first, if they are empty.

@@ -4,7 +4,8 @@ struct FileDestination: Sendable {
     Resource.files, Resource.acl, Resource.inode,
     Resource.history,
     Resource.write, Resource.plain,
-    Resource.edit, Resource.compare, Resource.undo,
+    Resource.sshd, Resource.edit, Resource.turn, Resource.merge,
+    Resource.compare, Resource.undo,
   ]
   static let rollback: BuiltInRollback = BuiltInRollback(
     undo: .builtIn("reprise_undo_write", library: library),

@@ -38,6 +38,6 @@ struct StashAction: ActionKind {
   private func call(_ function: String) -> ActionProgram {
     .builtIn(
       function,
-      library: [Resource.files, Resource.acl, Resource.stash])
+      library: [Resource.files, Resource.acl, Resource.sshd, Resource.login, Resource.stash])
   }
 }

@@ -1,0 +1,162 @@
+"""The rollback of a line edit takes back its own lines, also where others edit the same file."""
+
+import os
+
+import pytest
+from host_scripts import AWK_SHELLS, SHELLS, HostScripts, edit
+
+SET, UNDO, COMPARE = "reprise_set_line", "reprise_undo_write", "reprise_recheck_write"
+
+
+@pytest.fixture(params=AWK_SHELLS)
+def scripts(request, tmp_path):
+    return HostScripts(tmp_path, request.param)
+
+
+def prepare(directory, text):
+    file = directory / "shared/file"
+    file.parent.mkdir()
+    if text is not None:
+        file.write_bytes(text.encode())
+    return file
+
+
+def contents(file):
+    return {entry.name: entry.read_bytes().decode() for entry in file.parent.iterdir()}
+
+
+@pytest.mark.parametrize(
+    ("old", "edits", "after_first"),
+    [
+        ("x\n", lambda host: [edit(host)], "x\nb\n"),
+        (None, lambda host: [edit(host)], "b\n"),
+        ("", lambda host: [edit(host)], "b\n"),
+        ("\ufeffx\r\ny\r\n", lambda host: [edit(host, verb="set .")], "\ufeffb\r\nx\r\ny\r\n"),
+        ("a=0\nb=0\n", lambda host: [edit(f"{host}=1", f"^{host}=")], "a=0\nb=1\n"),
+        ("a\nx\nb\n", lambda host: [edit(host, verb="remove")], "a\nx\n"),
+        (
+            "old\nx\n",
+            lambda host: [edit("# all"), edit(host), edit("old", verb="remove")],
+            "old\nx\nb\n",
+        ),
+        (
+            "[a]\nk=0\n[b]\nk=0\n",
+            lambda host: [edit("k=1", section=host)],
+            "[a]\nk=0\n[b]\nk=1\n",
+        ),
+    ],
+)
+def test_each_host_takes_back_its_own_lines(scripts, old, edits, after_first):
+    file = prepare(scripts.directory, old)
+    before = contents(file)
+    for host in "ab":
+        scripts.call(SET, host, path=file, edits=edits(host), creates="yes")
+    scripts.call(f"{COMPARE}; {UNDO}", "a", path=file, edits=edits("a"))
+    assert contents(file)["file"] == after_first
+    scripts.call(f"{COMPARE}; {UNDO}", "b", path=file, edits=edits("b"))
+    assert contents(file) == before
+
+
+def test_a_section_stays_for_the_lines_of_others(scripts):
+    file = prepare(scripts.directory, "[main]\nk=0\n")
+    for host in "ab":
+        scripts.call(SET, host, path=file, edits=[edit(f"{host}=1", section="members")])
+    scripts.call(f"{COMPARE}; {UNDO}", "a", path=file)
+    assert file.read_text() == "[main]\nk=0\n\n[members]\nb=1\n"
+
+
+def test_a_replaced_line_comes_back_in_its_place(scripts):
+    file = prepare(scripts.directory, "first=0\n#\nk=0\n")
+    scripts.call(SET, path=file, edits=[edit("first=0", verb="remove")])
+    scripts.call(SET, "b", path=file, edits=[edit("top", verb="set ="), edit("k=1", "^k=")])
+    for host in "ab":
+        scripts.call(f"{COMPARE}; {UNDO}", host, path=file)
+    assert file.read_text() == "first=0\n#\nk=0\n"
+
+
+@pytest.mark.parametrize("scripts", SHELLS, indirect=True)
+def test_a_temporary_line_leaves_later_steps_and_other_hosts_their_lines(scripts):
+    file = prepare(scripts.directory, "k=0\n")
+    scripts.call(SET, path=file, edits=[edit("k=1", "^k="), edit("brief")])
+    scripts.call(SET, "b", path=file, edits=[edit("b")])
+    scripts.call(SET, step="t2", path=file, edits=[edit("k=2", "^k=")])
+    scripts.call(SET, "c", path=file, edits=[edit("c")])
+    scripts.call(f"{COMPARE}; {UNDO}", path=file)
+    assert file.read_text() == "k=2\nb\nc\n"
+    scripts.call(f"{COMPARE}; {UNDO}", step="t2", path=file)
+    assert file.read_text() == "k=0\nb\nc\n"
+
+
+@pytest.mark.parametrize("changed", ["k=2\nmine\n", "mine\n"])
+def test_a_change_to_the_steps_own_line_needs_a_decision(scripts, changed):
+    file = prepare(scripts.directory, "k=0\n")
+    scripts.call(SET, path=file, edits=[edit("k=1", "^k=")])
+    file.write_text(changed)
+    assert "was changed" in scripts.call(COMPARE, path=file, status=1)
+    scripts.call(UNDO, path=file)
+    assert sorted(file.read_text().split()) == ["k=0", "mine"]
+
+
+@pytest.mark.parametrize(("old", "mode", "now"), [(0o644, "0600", 0o600), (0o600, "", 0o644)])
+def test_no_line_becomes_more_readable_without_a_decision(scripts, old, mode, now):
+    file = prepare(scripts.directory, "secret\n")
+    file.chmod(old)
+    scripts.call(SET, path=file, mode=mode, edits=[edit("secret", verb="remove")])
+    file.write_text("another secret\n")
+    file.chmod(now)
+    assert "was changed" in scripts.call(COMPARE, path=file, status=1)
+
+
+@pytest.mark.parametrize("scripts", SHELLS, indirect=True)
+def test_an_edit_waits_for_the_lock_of_another_machine(scripts):
+    file = prepare(scripts.directory, "x\n")
+    lock = file.with_name(".reprise-lock.file")
+    lock.symlink_to("an action elsewhere")
+    other = f"sleep() {{ echo b >> {file}; rm {lock}; }}"
+    scripts.call(f"{other}; {SET}", path=file, edits=[edit("a")])
+    assert contents(file) == {"file": "x\nb\na\n"}
+
+
+def test_a_lock_that_is_never_released_fails_the_edit(tmp_path):
+    file = prepare(tmp_path, "x\n")
+    file.with_name(".reprise-lock.file").symlink_to("an action elsewhere")
+    without_waiting = f'sleep() {{ [ "$1" = 1 ]; }}; {SET}'
+    said = HostScripts(tmp_path, "dash").call(
+        without_waiting, path=file, edits=[edit("a")], status=1
+    )
+    assert "by an action elsewhere" in said
+    assert file.read_text() == "x\n"
+
+
+@pytest.mark.parametrize("scripts", SHELLS, indirect=True)
+def test_the_lock_of_a_killed_action_is_taken_over(scripts):
+    file = prepare(scripts.directory, "x\n")
+    scripts.call(f"reprise_end_turn() {{ :; }}; {SET}", path=file, edits=[edit("a")])
+    assert os.path.islink(file.with_name(".reprise-lock.file"))
+    scripts.call(SET, step="t2", path=file, edits=[edit("b")])
+    assert contents(file) == {"file": "x\na\nb\n"}
+
+
+def test_machines_lose_no_line_and_roll_back_without_a_decision(desk):
+    desk.add_hosts("a", "b", "c", "d")
+    file = prepare(desk.directory, "x\n")
+    desk.write_steps(f'step join on db {{ write "{file}" {{ line "$host" }} }}')
+    desk.run()
+    assert sorted(file.read_text().split()) == ["a", "b", "c", "d", "x"]
+    desk.reprise("rollback", "work", "--yes")
+    assert contents(file) == {"file": "x\n"}
+
+
+def test_machines_that_replace_each_others_line_restore_the_original(desk):
+    desk.add_hosts("a", "b", "c")
+    file = prepare(desk.directory, "leader=none\n")
+    edits = 'line "leader=$host" matching "^leader=" line "$host"'
+    desk.write_steps(f'step join on db {{ write "{file}" {{ {edits} }} }}')
+    desk.run()
+    desk.reprise("rollback", "work", "--yes", status=75)
+    # The last host is asked about too, if another has been undone before it.
+    for _ in range(2):
+        if desk.state() != "rolledBack":
+            desk.reprise("resume", "work", "--rerun", "join", status=None)
+    assert desk.state() == "rolledBack"
+    assert contents(file) == {"file": "leader=none\n"}
