@@ -66,6 +66,42 @@ def test_a_private_file_is_not_copied_with_a_directory_of_code(desk):
     desk.run()
 
 
+def test_a_private_subdirectory_keeps_its_files_private(desk):
+    (desk.runbooks / "tree").mkdir()
+    (desk.runbooks / "live").mkdir()
+    save(desk, "tree/keys/conf", SETTINGS, 0o644).parent.chmod(0o700)
+    copy = save(desk, "live/keys/conf", "old", 0o644)
+    desk.write("work", f'step s {{ upload "tree/" to "{desk.runbooks}/live/" }}')
+    said = desk.reprise("plan", "work")
+    assert "@@" in said and "Hunter2" not in said
+    desk.run()
+    assert (copy.read_text(), stat.S_IMODE(copy.stat().st_mode)) == (SETTINGS, 0o600)
+
+
+@pytest.mark.parametrize(("mode", "is_shown"), [(0o644, True), (0o600, False)])
+def test_an_edit_to_a_private_file_is_adopted_without_being_shown(desk, mode, is_shown):
+    save(desk, "conf", SETTINGS, mode)
+    copy = desk.runbooks / "copy"
+    write = f'write "{copy}" {{ content from file "conf" }}'
+    desk.write("work", f'step go {{ confirm "Go?" }} step s {{ {write} }}')
+    desk.run(status=75)
+    save(desk, "conf", SETTINGS.replace("Hunter2", "Hunter3"), mode)
+    said = desk.reprise("resume", "work", status=75)
+    assert "changed" in said and ("Hunter" in said) == is_shown
+    desk.reprise("resume", "work", "--adopt", "--yes", status=75)
+    desk.reprise("resume", "work", "--approve=go")
+    assert "Hunter3" in copy.read_text()
+    assert ("Hunter" in desk.reprise("history", "work", "--events", "--json")) == is_shown
+
+
+@pytest.mark.parametrize(
+    "source", ["input db_passwords: list", 'step q { ask db_passwords: string "Which?" }']
+)
+def test_no_stored_text_is_named_like_a_credential(desk, source):
+    desk.write("work", source + ' step s { check `test "$db_passwords"` }')
+    assert "R506" in desk.reprise("check", "work", status=65)
+
+
 def test_a_secret_stays_masked_between_quotes(desk):
     desk.environment["WORD"] = "left'si''de\"right"
     code = """#!/bin/bash -ex

@@ -44,7 +44,9 @@ struct LocalDirectory {
       listing: DirectoryListing(order.map { entries[$0] }))
   }
 
-  private mutating func add(_ name: String, parent: Int) throws(LocalFileProblem) {
+  /// - Parameter closed: the permissions of group and others, if a subdirectory above the entry keeps them out. The host may
+  ///   already have that directory, and with a wider mode.
+  private mutating func add(_ name: String, parent: Int, closed: Int = 0) throws(LocalFileProblem) {
     let path = root + name
     guard entries.count <= Limits.uploadEntries else {
       throw LocalFileProblem(
@@ -55,7 +57,8 @@ struct LocalDirectory {
     }
     var status = stat()
     guard lstat(path, &status) == 0 else { throw LocalFileReading.problem(path) }
-    let (mode, position) = (Int(status.st_mode & 0o755 | 0o400), entries.count)
+    let own: Int = Int(status.st_mode & 0o755 | 0o400)
+    let (mode, position) = (status.st_mode & S_IFMT == S_IFREG ? own & ~closed : own, entries.count)
     func append(_ kind: DirectoryListing.Entry.Kind, _ letter: String, size: Int, directory: Int) {
       index += "\(letter)/\(String(mode, radix: 8))/\(size)/\(name)\n".utf8
       entries.append(.init(path: name, mode: mode, kind: kind))
@@ -70,8 +73,10 @@ struct LocalDirectory {
       append(.link(target: try Self.target(of: path)), "l", size: status.st_size, directory: parent)
     case S_IFDIR:
       append(.directory, "d", size: 0, directory: position)
+      let shut: Int =
+        name.isEmpty ? 0 : (own & 0o010 == 0 ? 0o070 : 0) | (own & 0o001 == 0 ? 0o007 : 0)
       for child in try Self.names(in: path) {
-        try add(name.isEmpty ? child : name + "/" + child, parent: position)
+        try add(name.isEmpty ? child : name + "/" + child, parent: position, closed: closed | shut)
       }
     default: throw LocalFileProblem(path: path, reason: "it is a special file; upload a tar file")
     }

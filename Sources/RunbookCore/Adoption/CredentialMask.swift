@@ -61,13 +61,13 @@ extension PlanDifference.Part {
 }
 
 extension Adoption {
-  /// Without the receivers and the commands of secrets that an environment has put into the plan. Whoever may read a run's
-  /// events has no access to the service's configuration.
+  /// Without the receivers and the commands of secrets that an environment has put into the plan, and without private
+  /// files. Whoever may read a run's events has no access to those, or to the service's configuration.
   package var withoutConfiguration: Adoption {
     func isOfRunbook(_ secret: SecretDeclaration) -> Bool {
       if case .command(let code) = secret.source { sources[code.origin.file] != nil } else { true }
     }
-    var shown = self
+    var shown = withoutPrivateContent
     shown.plan.secrets = plan.secrets.filter(isOfRunbook)
     shown.plan.receivers = plan.receivers?.filter {
       sources[$0.origin.file] != nil && $0.secrets.allSatisfy(isOfRunbook)

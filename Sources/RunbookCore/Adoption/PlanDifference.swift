@@ -145,7 +145,10 @@ package struct PlanDifference: Hashable, Sendable {
     for facet in gone {
       let twin = come.firstIndex { $0.name == facet.name }
       let text = twin.map { come.remove(at: $0).text }
-      parts.append(Part(name: facet.name, before: facet.text, after: text))
+      let isHidden: Bool = text == facet.text
+      parts.append(
+        Part(
+          name: facet.name, before: facet.text, after: isHidden ? facet.text + " (changed)" : text))
     }
     return parts + come.map { Part(name: $0.name, before: nil, after: $0.text) }
   }

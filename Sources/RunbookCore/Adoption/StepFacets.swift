@@ -75,7 +75,11 @@ struct StepFacets {
     add("when", step.when.map(\.text))
     for check in step.requires { add("require", text(of: check)) }
     for check in step.unless { add("unless", text(of: check)) }
-    add(step.action?.name ?? "action", step.action?.source)
+    if let masked = PrivateContent(of: step)?.maskedAction {
+      facets.append(Facet(masked.name, masked.source, hiding: step.action?.source))
+    } else {
+      add(step.action?.name ?? "action", step.action?.source)
+    }
     if step.changesFiles, step.action?.code != nil { add("content", "in backticks") }
     for check in step.checks { add("check", text(of: check)) }
     switch step.rollback {

@@ -241,7 +241,7 @@ actor TaskProber {
       exchange.environment["reprise_owed"] = nil
       exchange.environment["reprise_is_entry"] = "yes"
       var own: FileDifference = difference
-      own.privacy = DiffPrivacy(source: DiffPrivacy.Source(mode: digest.mode))
+      own.privacy = DiffPrivacy(source: DiffPrivacy.Source(mode: entry.mode))
       lines += try await ask(exchange, for: id).answers.last.flatMap(own.change)?.lines ?? []
     }
     if lines.isEmpty {

@@ -84,6 +84,15 @@ struct FlowRules: FilePass {
         .askForm, "`ask` needs a step of its own, without hosts", other,
         help: "remove this, or move it to another step")
     }
+    if let answer = step.outputs.first, answer.type == .string,
+      CredentialName.fits(answer.name.text)
+    {
+      report(
+        .credentialInput,
+        "`\(answer.name.text)` is named like a credential, but an answer is stored and shown",
+        answer.name.range,
+        help: "write `secret \(answer.name.text) from prompt`, or give it another name")
+    }
     if let type = step.outputs.first?.type, ![.string, .int, .bool, .duration].contains(type) {
       report(
         .askForm, "`ask` can't read a \(type.rawValue)", keyword,

@@ -1,5 +1,3 @@
-import RunbookCore
-
 extension Plan {
   /// A copy of the plan with `change` applied to every step.
   package func mapSteps(_ change: (Step) -> Step) -> Plan {

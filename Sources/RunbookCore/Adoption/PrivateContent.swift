@@ -1,0 +1,46 @@
+/// The text of a `content from file` whose source others may not read. It is stored with the run, but never shown.
+struct PrivateContent {
+  private let text: Template
+  /// The step's action with a mask in the place of the text.
+  let maskedAction: Action
+
+  init?(of step: Step) {
+    guard let sourceMode = step.sourceMode, sourceMode & 0o004 == 0,
+      case .write(let path, .text(let text), let mode, let owner)? = step.action,
+      !text.pieces.isEmpty
+    else { return nil }
+    self.text = text
+    maskedAction = .write(
+      path: path, content: .text(Template(text: CredentialMask.hidden)), mode: mode, owner: owner)
+  }
+
+  /// Whether `source` may be the file that the text was read from. There, a dollar sign may be doubled or begin a name.
+  func mayCome(from source: String) -> Bool {
+    text.pieces.allSatisfy { piece in
+      switch piece {
+      case .text(let text):
+        text.split { $0 == "$" || $0.isNewline }.allSatisfy { source.contains($0) }
+      case .name(let name): source.contains(name)
+      }
+    }
+  }
+}
+
+extension Adoption {
+  /// With a mask for each private file, in the plan and among the sources.
+  var withoutPrivateContent: Adoption {
+    var shown: Adoption = self
+    var contents: [PrivateContent] = []
+    shown.plan = plan.mapSteps { step in
+      guard let content = PrivateContent(of: step) else { return step }
+      contents.append(content)
+      var masked: Step = step
+      masked.action = content.maskedAction
+      return masked
+    }
+    shown.sources = sources.mapValues { source in
+      contents.contains { $0.mayCome(from: source) } ? CredentialMask.hidden : source
+    }
+    return shown
+  }
+}
