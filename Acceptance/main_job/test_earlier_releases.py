@@ -6,6 +6,10 @@ tests only read them. They continue those that need no directory of their own.
 
 import gzip
 import json
+import os
+import shutil
+import subprocess
+from pathlib import Path
 
 import pytest
 from saved_state import FIXTURES
@@ -132,3 +136,19 @@ def test_a_drain_with_a_lost_host_still_waits_for_its_decision(desk):
     desk.reprise("resume", "batch", "--skip-rollback=drain")
     assert desk.state() == "succeeded"
     assert desk.output(run="batch")["output"] == "+drain db1 db2\n"
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="its files belong to root")
+def test_stored_line_edits_and_a_private_copy_resume_and_roll_back(desk):
+    top = Path("/tmp/reprise-lines-run")
+    shutil.rmtree(top, ignore_errors=True)
+    desk.test.addCleanup(shutil.rmtree, top)
+    subprocess.run(["tar", "-C", top.parent, "-xzf", FIXTURES / "lines/2.0.tar.gz"], check=True)
+    desk.environment.update(HOME=str(top), XDG_STATE_HOME=str(top / "home"))
+    state = f"--state={top}/state"
+    desk.reprise("resume", "work", state)
+    assert (top / "live/rules").read_text() == "allow\ndeny\n"
+    assert (top / "live/fresh").read_text() == "new\n"
+    assert (top / "live/key").stat().st_mode & 0o777 == 0o600
+    desk.reprise("rollback", "work", "--yes", state)
+    subprocess.run(["diff", "-r", top / "before", top / "live"], check=True)
