@@ -56,6 +56,22 @@ class ProtectedHosts(HostsTest):
         self.place.reprise("run", "work", *LOGIN)
         self.assertEqual(self.acted(), ["prod-1 test", "prod-1 live"])
 
+    def test_a_forgotten_environment_brings_no_other_secret_to_its_hosts(self):
+        for name in ("live", "test"):
+            (self.place.directory / name).write_text(f"{name}-password")
+            (self.place.directory / name).chmod(0o600)
+        self.rules("secret = token from file live")
+        for name, status in (("test", 64), ("live", 0)):
+            self.place.write("work", f'{HOSTS}secret token from file "../{name}"\n{ACT}')
+            self.plain(status=status)
+        self.assertEqual(self.acted(), ["prod-1 test"])
+
+    def test_a_correction_brings_no_default_to_its_hosts(self):
+        self.place.write("work", HOSTS + ASK)
+        self.place.reprise("run", "work", *LOGIN, "--inventory=staging.csv", status=75)
+        adopt = ("resume", "work", "--adopt", "--inventory=prod.csv", "--yes")
+        self.assertIn("a new run with --environment prod", self.place.reprise(*adopt, status=64))
+
     def test_an_inventory_that_only_ansible_reads(self):
         self.configure(f"inventory = runbooks/hosts.ini\n{FROZEN}", "inventory = staging.csv")
         self.assertIn("prod-1 is a host of prod", self.plain(status=76))

@@ -121,19 +121,20 @@ package struct Admission: Sendable {
       reason: all.map(\.reason).joined(separator: "; "))
   }
 
-  /// Refuses to change an environment's hosts with another value than the one that it sets, unless the operator has typed that.
-  package func requireInputsOfHosts() throws(CommandError) {
+  /// Refuses to change an environment's hosts with another input or secret than the one that it sets, unless the
+  /// operator has given that value.
+  ///
+  /// - Parameter isNew: false for a run that exists, which can't change its environment.
+  package func requireValuesOfHosts(isNew: Bool) throws(CommandError) {
     guard let footprint, let runbook = footprint.runbook else { return }
     for (other, hosts) in overlaps where other.offers(runbook) {
-      for input in footprint.plan.inputs where !footprint.binding.isOwn(input) {
-        guard let text = other.inputs[input.name],
-          input.value(of: text) != footprint.binding.inputs[input.name]
-        else { continue }
-        throw .usage(
-          "\(Self.words(hosts, of: other)), which sets another `\(input.name)` than this run would use",
-          help: "\(own == nil ? "add" : "use") --environment \(other.name), "
-            + "or choose the value with --input \(input.name)=VALUE")
-      }
+      let input: String? = other.firstInput(unlike: footprint.plan, footprint.binding)
+      guard let name = input ?? other.firstSecret(unlike: footprint.plan) else { continue }
+      let way: String = isNew ? (own == nil ? "add" : "use") : "start a new run with"
+      throw .usage(
+        "\(Self.words(hosts, of: other)), which sets another `\(name)` than this run would use",
+        help: "\(way) --environment \(other.name)"
+          + (input == nil ? "" : ", or choose the value with --input \(name)=VALUE"))
     }
   }
 

@@ -42,6 +42,30 @@ extension Environment {
       for: edited.plan, given: Dictionary(given) { $1 }, in: directory.isEmpty ? "." : directory)
   }
 
+  /// An input that this environment sets, and that a run has with another value which nobody has typed.
+  func firstInput(unlike plan: Plan, _ binding: Binding) -> String? {
+    plan.inputs.first { input in
+      !binding.isOwn(input)
+        && inputs[input.name].map { input.value(of: $0) != binding.inputs[input.name] } == true
+    }?.name
+  }
+
+  /// A secret that this environment sets, and that a run would take from another file or command. A prompt or a variable
+  /// has the operator's own value.
+  func firstSecret(unlike plan: Plan) -> String? {
+    let directory: String = Path.directory(of: plan.origin.file)
+    return plan.allSecrets.first { secret in
+      switch (secret.source, secrets[secret.name]) {
+      case (_, nil), (.prompt, _), (.environment, _): false
+      case (.command(let used), .command(let own)?): used.text != own.text
+      case (.file(let used, let key), .file(let own, let ownKey)?):
+        key != ownKey
+          || used != own && Path.absolute(Path.join(directory, used)) != Path.absolute(own)
+      default: true
+      }
+    }?.name
+  }
+
   /// An input or secret of the plan that the two environments set differently, or that only one of them sets.
   func firstValue(of plan: Plan, unlike other: Environment) -> String? {
     let input = plan.inputs.map(\.name).filter { inputs[$0] != other.inputs[$0] }.min()

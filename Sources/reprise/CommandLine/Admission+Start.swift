@@ -6,10 +6,10 @@ import RunbookSystem
 extension Admission {
   /// Every new run passes here: the page, the API and schedules start `reprise run`.
   ///
-  /// - Throws: while an environment is closed, or if its hosts would get the wrong inputs.
+  /// - Throws: while an environment is closed, or if its hosts would get the wrong inputs or secrets.
   func admit(overriding overrides: Set<Safeguard>, further: [String] = []) throws(CommandError) {
     if let blackout = blackout(overriding: overrides) { throw .blackout(blackout) }
-    try requireInputsOfHosts()
+    try requireValuesOfHosts(isNew: true)
     warn(further: further)
   }
 

@@ -89,11 +89,14 @@ import RunbookSystem
         DiagnosticRenderer.render(edited.warnings, color: command.common.errorStyle.isColored)
           + "\n")
     }
-    await Admission(
+    let admission: Admission = await Admission(
       of: edited.plan, edited.binding, as: state.identity,
       inventory: command.given.inventory ?? state.description?.inventory
-    ).recalling(command.common.location).warn(
-      further: Environment.strayValues(in: edited, of: state))
+    ).recalling(command.common.location)
+    if !Set(edited.binding.hosts.map(\.account)).isSubset(of: state.binding.hosts.map(\.account)) {
+      try admission.requireValuesOfHosts(isNew: false)
+    }
+    admission.warn(further: Environment.strayValues(in: edited, of: state))
     return RunCorrection(
       edited: edited, changedFiles: await RunCorrection.changedFiles(of: state), wish: wish)
   }
