@@ -35,10 +35,7 @@ import Testing
       } else if case .value(let value) = found {
         // With a space beside the `=`, sh has no reading, and python-dotenv may miss the end of `'a\'`.
         #expect(reading.contains(value) || file.contains(/K ?= '(?s:.*)\\'/), context)
-        // Nobody means what sh makes of a backslash before a letter, of `$#` and `$$`, of a space after the `=`, or of a
-        // quote inside a word that happens to have a partner on another line.
-        let isEvident = file.contains(
-          /\\[qné]|\$[#$]|K=[ \t]|K=[^'"\n][^\n]*['"][^\n]*\n(?s:.*)['"]/)
+        let isEvident = Self.unmeantByAuthors.contains { file.contains($0) }
         #expect(reading[1] == nil || reading[2] == nil || isEvident, context)
       } else {
         #expect(found != .missing, context)
@@ -46,7 +43,20 @@ import Testing
     }
   }
 
-  /// For each file, the value of `K` in sh, in python-dotenv, and in sh if that meets no error or unset variable.
+  /// Where sh has a value of its own that nobody means, so that the value of python-dotenv is taken.
+  private static var unmeantByAuthors: [Regex<Substring>] {
+    [
+      // A backslash before a letter, and the shell's own variables.
+      /\\[qné]|\$[#$]/,
+      // A space after the `=`, and further words that `export` takes for names.
+      /K=[ \t]|export K=[^'"\n][^\n]*[ \t][^\s#]/,
+      // A quote that happens to have a partner in a comment or on another line.
+      /\\'(?s:.*)# it's|K=[^'"\n][^\n]*['"][^\n]*\n(?s:.*)['"]/,
+    ]
+  }
+
+  /// For each file, the value of `K` in sh and in python-dotenv. A third value is that of sh if it differs, and sh met no
+  /// error or unset variable.
   private func referenceReadings(of files: [String]) async throws -> [[String?]] {
     let place = try Workplace()
     try place.write("files.json", String(decoding: JSONEncoder().encode(files), as: UTF8.self))
@@ -62,15 +72,11 @@ import Testing
           shell = subprocess.run(
               ["/bin/dash", "-c", script], env={"PATH": "/nonexistent"}, capture_output=True
           ).stdout.decode()
-          strict = subprocess.run(
-              ["/bin/dash", "-euc", '. ./case; printf %s "$K"'],
-              env={"PATH": "/nonexistent"}, capture_output=True,
-          )
-          readings.append([
-              shell[1:] if shell else None,
-              dotenv.dotenv_values("case").get("K"),
-              None if strict.returncode else strict.stdout.decode(),
-          ])
+          pair = [shell[1:] if shell else None, dotenv.dotenv_values("case").get("K")]
+          is_clean = None not in pair and pair[0] != pair[1] and not subprocess.run(
+              ["/bin/dash", "-eu", "case"], env={"PATH": "/nonexistent"}, capture_output=True
+          ).returncode
+          readings.append([*pair, pair[0] if is_clean else None])
       print(json.dumps(readings))
       """#)
     let result = try await place.shell("env -i LC_ALL=C.UTF-8 /usr/bin/python3 read.py")

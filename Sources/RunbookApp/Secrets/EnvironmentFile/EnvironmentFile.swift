@@ -40,7 +40,8 @@ package struct EnvironmentFile {
         let name: String = String(match.1.filter { $0 != "'" && $0 != "\"" })
         var written: Substring = entry.text[match.range.upperBound...]
         if let quotes = rest[match.range.upperBound...].prefixMatch(of: quoted)?.0,
-          case let tail = Self.firstLine(of: rest[quotes.endIndex...]), Self.endsAValue(tail)
+          case let tail = Self.firstLine(of: rest[quotes.endIndex...]),
+          Self.endsAValue(tail, after: match.2)
         {
           (written, end, entry.isQuoted) = (quotes, tail.endIndex, true)
         }
@@ -87,8 +88,9 @@ package struct EnvironmentFile {
   }
 
   /// Whether the text may follow a closing quote. A shell takes a `#` without a space before it for part of the value.
-  private static func endsAValue(_ tail: Substring) -> Bool {
+  private static func endsAValue(_ tail: Substring, after sign: Substring) -> Bool {
     let visible: String = SavedText.trimmed(String(tail))
-    return visible.isEmpty || visible == ";" || visible.hasPrefix("#") && !tail.hasPrefix("#")
+    return visible.isEmpty || visible == ";" && sign == "="
+      || visible.hasPrefix("#") && !tail.hasPrefix("#")
   }
 }
