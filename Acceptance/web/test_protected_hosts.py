@@ -62,7 +62,8 @@ class ProtectedHosts(HostsTest):
             (self.place.directory / name).chmod(0o600)
         self.rules("secret = token from file live")
         for name, status in (("test", 64), ("live", 0)):
-            self.place.write("work", f'{HOSTS}secret token from file "../{name}"\n{ACT}')
+            secret = f'secret token from file "../{name}" step use {{ check `test "$token"` }}'
+            self.place.write("work", f"{HOSTS}{secret}\n{ACT}")
             self.plain(status=status)
         self.assertEqual(self.acted(), ["prod-1 test"])
 

@@ -79,6 +79,14 @@ import Testing
     #expect(codes(step("`pgrep -a java`")) == [])
   }
 
+  @Test(arguments: [
+    ("END \nreload", true), ("  END\nreload", true), ("END\t\ncat <<END\nEND", true),
+    ("END\nreload", false), ("  END\nEND\nreload", false), ("ENDING \nEND", false),
+  ])
+  func aHereDocumentMustEndWhereItSeemsTo(_ rest: String, isOpen: Bool) {
+    #expect(codes(running("cat > conf <<END\nport=1\n" + rest)) == (isOpen ? [.openDocument] : []))
+  }
+
   @Test func onlyASettingThatRunsCounts() {
     let library: String = "shell `strict() { set -o pipefail; set -e; }; setup() { strict; }`\n"
     let code: String = "a\ndump | gzip"

@@ -7,6 +7,12 @@ struct ShellRules: FilePass {
   func check(_ code: Code, _ shell: ShellCode, _ syntax: CodeSyntax, _ role: CodeContext.Role) {
     checkDialect(of: code, shell, syntax, role)
     checkPipelines(in: code, shell, syntax)
+    if let offset = shell.paddedDelimiters.first {
+      reject(
+        .openDocument,
+        "this line does not end the here-document, so the code after it would not run",
+        at: place(offset, syntax), help: "remove the spaces and tabs before and after the word")
+    }
     if role != .shell, role != .secret { checkErrexit(in: code, shell, syntax) }
   }
 

@@ -76,6 +76,7 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case lostErrexit = "R341"
   case bashSyntax = "R342"
   case answerAsFailure = "R343"
+  case openDocument = "R344"
   case askForm = "R380"
   case lastingOutput = "R381"
   case badList = "R360"
@@ -386,6 +387,12 @@ extension DiagnosticCode {
     a `|`, that fails the pipeline, and under `not … says` or `unless … says` it is inconclusive. \
     Append `|| test $? = 1` to the command, which still lets a real error through. If a count \
     of 0 is meant to fail, append `|| exit` to its pipeline.
+    """,
+    .openDocument:
+      """
+    A here-document ends only at a line that holds nothing but its delimiter. With a space before or \
+    after that word, the shell takes the rest of the code as text, and succeeds without running it. \
+    Indent the word as far as the least indented line of the code, and remove any space after it.
     """,
     .lostErrexit:
       """

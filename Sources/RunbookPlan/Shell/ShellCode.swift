@@ -21,6 +21,8 @@ package struct ShellCode: Sendable {
   package var obscurePipelines: [Int] = []
   /// The words and here-documents with a `|` that it has a shell run.
   var nested: [NestedCode] = []
+  /// The lines that were meant to end a here-document, and that a space or tab turns into its text.
+  package var paddedDelimiters: [Int] = []
   /// Whether it has bash run a pipeline's last command in the main process.
   var setsLastPipe: Bool = false
   /// The file descriptors that its redirections name.

@@ -465,6 +465,8 @@ extension ShellScanner {
     for document in waiting {
       let start = index
       var end = limit
+      // An indented delimiter may be text, as the `END` of an SQL block is, unless no other line ends the document.
+      var indented: Int?
       while index < limit {
         let lineStart = index
         skip { $0 != 0x0A }
@@ -472,10 +474,16 @@ extension ShellScanner {
         if document.stripsTabs { line = line.drop { $0 == 0x09 } }
         index = min(index + 1, limit)
         if line.elementsEqual(document.delimiter) {
-          end = lineStart
+          (end, indented) = (lineStart, nil)
           break
         }
+        let word = line.drop { $0 == 0x20 || $0 == 0x09 }
+        guard word.starts(with: document.delimiter), !document.delimiter.isEmpty,
+          word.dropFirst(document.delimiter.count).allSatisfy({ $0 == 0x20 || $0 == 0x09 })
+        else { continue }
+        if word.count == line.count { found.paddedDelimiters.append(lineStart) } else { indented = indented ?? lineStart }
       }
+      if let indented { found.paddedDelimiters.append(indented) }
       if let runner = document.runner, bytes[start..<end].contains(UInt8(ascii: "|")) {
         found.nested.append(
           NestedCode(
