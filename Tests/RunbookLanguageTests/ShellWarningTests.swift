@@ -40,7 +40,7 @@ import Testing
     "#!/usr/bin/env python3\na | b\nc[1:]",
     #"echo "${HOME:-/} ${HOME%/*} ${#HOME} $((1 + 2)) [[ <<< {a,b}""#,
     "find . -exec rm {} + 2>&1", "docker inspect -f {{.Id}} a",
-    "kubectl get po -o jsonpath={..name}", "( (a); b )",
+    "kubectl get po -o jsonpath={..name}", "( (a); b )", "diff -s a b | grep -q identical",
   ])
   func soundCodeIsLeftAlone(_ code: String) {
     #expect(codes(running(code)) == [])
@@ -58,6 +58,8 @@ import Testing
   @Test(arguments: [
     "grep a log | wc -l", #"count="$(ps | grep a | sort | wc -l)""#, "count=`sudo pgrep a | wc -l`",
     "if diff a b | grep -q port; then restart; fi",
+    "sudo -u app diff -u a b | tail -n +3 | egrep x",
+    "if sudo sh -c 'diff a b | grep -q port'; then restart; fi",
   ])
   func anAnswerThatWouldFailItsPipelineIsPointedOut(_ code: String) {
     #expect(codes(running(code)) == [.answerAsFailure])

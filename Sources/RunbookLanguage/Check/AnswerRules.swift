@@ -5,23 +5,34 @@ struct AnswerRules: FilePass {
   let scope: FileScope
 
   func checkPipelines(_ shell: ShellCode, _ syntax: CodeSyntax) {
-    guard !shell.bars.isEmpty, !syntax.text.contains("set +e") else { return }
-    let bytes: [UInt8] = Array(syntax.text.utf8)
+    guard !syntax.text.contains("set +e") else { return }
+    checkPipelines(shell, text: syntax.text, in: syntax, at: nil)
+  }
+
+  /// - Parameter word: where the code stands, if it is a word for another shell.
+  private func checkPipelines(
+    _ shell: ShellCode, text: String, in syntax: CodeSyntax, at word: Int?
+  ) {
+    for (offset, inner) in shell.nestedCode(in: text) {
+      checkPipelines(ShellCode(inner), text: inner, in: syntax, at: word ?? offset)
+    }
+    if shell.bars.isEmpty { return }
+    let bytes: [UInt8] = Array(text.utf8)
     for stages in shell.pipelineStages {
-      let programs: [String] = stages.map { Self.program(in: bytes[$0]) }
-      guard let finding = Self.finding(among: programs), Self.hasEffect(stages, in: bytes) else {
+      let commands: [[String]] = stages.map { Self.words(of: bytes[$0]) }
+      guard let finding = Self.finding(among: commands), Self.hasEffect(stages, in: bytes) else {
         continue
       }
       warnOrReject(
-        finding.summary, at: stages[finding.stage].lowerBound, in: syntax,
-        help: "write `{ \(programs[finding.stage]) … || test $? = 1; } | …`",
+        finding.summary, at: word ?? stages[finding.stage].lowerBound, in: syntax,
+        help: "write `{ \(commands[finding.stage][0]) … || test $? = 1; } | …`",
         severity: finding.severity)
     }
   }
 
   /// For the code of `not … says` and `unless … says`.
   func checkDenial(_ syntax: CodeSyntax) {
-    guard Self.program(in: ArraySlice(syntax.text.utf8)) == "pgrep",
+    guard Self.words(of: ArraySlice(syntax.text.utf8)).first == "pgrep",
       !syntax.text.contains(where: "|;\n".contains)
     else { return }
     warnOrReject(
@@ -29,16 +40,28 @@ struct AnswerRules: FilePass {
       help: "append `|| test $? = 1`", severity: .warning)
   }
 
-  private static func program(in command: ArraySlice<UInt8>) -> String {
-    let words: [ArraySlice<UInt8>] = command.split(maxSplits: 2) { $0 <= 0x20 }
-    return words.prefix(2).map { String(decoding: $0, as: UTF8.self) }.first { $0 != "sudo" } ?? ""
+  /// The program and its arguments, without a `sudo` before them.
+  private static func words(of command: ArraySlice<UInt8>) -> [String] {
+    var words: ArraySlice<String> = command.split { $0 <= 0x20 }.map {
+      String(decoding: $0, as: UTF8.self)
+    }[...]
+    guard words.first == "sudo" else { return Array(words) }
+    words = words.dropFirst()
+    while let option = words.first, option.hasPrefix("-") {
+      words = words.dropFirst(option.hasSuffix("u") ? 2 : 1)
+    }
+    return Array(words)
   }
 
   /// A search of the differences can never succeed. A count fails only if it is 0, which the author may want.
-  private static func finding(among programs: [String])
+  private static func finding(among commands: [[String]])
     -> (stage: Int, summary: String, severity: Diagnostic.Severity)?
   {
-    if programs.starts(with: ["diff", "grep"]) {
+    let programs: [String] = commands.map { $0.first ?? "" }
+    // With `-s`, `diff` also prints something if the files are the same.
+    if programs.first == "diff", !commands[0].contains("-s"),
+      programs.contains(where: ["grep", "egrep"].contains)
+    {
       return (0, "`diff` fails this pipeline whenever there is a difference to search", .error)
     }
     guard let counter = programs.lastIndex(of: "wc"),

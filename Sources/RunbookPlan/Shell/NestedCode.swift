@@ -1,4 +1,6 @@
-/// A word or here-document that a command runs as shell code, as in `sh -c 'a | b'`.
+/// A word that a command runs as shell code, as in `sh -c 'a | b'`.
+///
+/// A here-document is never taken for code: even a shell may pass its lines on as data, which must stay as it is.
 struct NestedCode: Sendable {
   enum Runner: Sendable, Equatable {
     /// `eval` and `trap`.
@@ -11,7 +13,6 @@ struct NestedCode: Sendable {
   /// The word as it is written, with its quotes.
   var range: Range<Int>
   let runner: Runner
-  var quoting: QuotedWord.Quoting = .bare
   /// What `xargs -I` replaces in the word.
   var placeholder: Range<Int>?
   /// Whether backticks around the word take some of its backslashes.
@@ -34,19 +35,12 @@ struct NestedCodeFinder {
   private var isInXargs: Bool = false
   private var placeholder: Range<Int>?
 
-  /// What would run the command's standard input, if no further word follows.
-  var runnerOfInput: NestedCode.Runner? {
-    switch state {
-    case .shellOptions(let shell, takesCode: false): .shell(shell)
-    case .userOptions: .loginShell
-    default: nil
-    }
-  }
-
   /// - Parameter text: nil if the word is quoted or expanded.
   mutating func take(_ text: String?, _ range: Range<Int>, in bytes: [UInt8]) -> NestedCode? {
     if skipsNext {
       skipsNext = false
+      // The judge can't stand behind the main shell.
+      if text == "lastpipe" { state = .finished }
       return nil
     }
     switch state {
@@ -66,9 +60,8 @@ struct NestedCodeFinder {
         takeProgram(text, range, in: bytes)
       }
     case .userOptions:
-      let option: String.UTF8View = "--command=".utf8
-      if bytes[range].starts(with: option) {
-        return finish(range.dropFirst(option.count), .loginShell)
+      for option in ["--command=", "-c'", "-c\""] where bytes[range].starts(with: option.utf8) {
+        return finish(range.dropFirst(option.hasSuffix("=") ? option.utf8.count : 2), .loginShell)
       }
       takeUserOption(text)
     case .userShell:
@@ -89,8 +82,8 @@ struct NestedCodeFinder {
     case "xargs": isInXargs = true
     // These join their words and split them anew.
     case "ssh", "watch", "parallel": state = .finished
-    // To these, the name of a shell is that of a file, a database or a setting.
-    case "tee", "grep", "psql", "mysql", "sqlplus", "useradd", "usermod": state = .finished
+    // Its `-c` takes SQL, and a database or a user may have the name of a shell.
+    case "psql": state = .finished
     case let name where StrictPipelines.shells.contains(name):
       state = .shellOptions(name, takesCode: false)
     default: break
@@ -114,7 +107,10 @@ struct NestedCodeFinder {
   }
 
   private static func name(of path: String?) -> String {
-    path?.utf8.split(separator: UInt8(ascii: "/")).last.map { String(decoding: $0, as: UTF8.self) }
+    if path?.contains("=") == true { return "" }
+    return path?.utf8.split(separator: UInt8(ascii: "/")).last.map {
+      String(decoding: $0, as: UTF8.self)
+    }
       ?? ""
   }
 }

@@ -1,12 +1,10 @@
-/// A shell word or here-document without its quotes, which knows where each of its bytes is written.
+/// A shell word without its quotes, which knows where each of its bytes is written.
 struct QuotedWord {
   /// Stands for an expansion, whose value is known only on the host.
   static let unknown: UInt8 = 0x01
 
   enum Quoting: Sendable {
     case bare, single, double
-    /// A here-document in which `$` expands, and one in which nothing does.
-    case document, verbatim
   }
 
   private var value: [UInt8] = []
@@ -15,10 +13,10 @@ struct QuotedWord {
   var text: String { String(decoding: value, as: UTF8.self) }
 
   /// Nil for a word with bash's `$'…'`.
-  init?(_ range: Range<Int>, in bytes: [UInt8], quoting initial: Quoting = .bare) {
+  init?(_ range: Range<Int>, in bytes: [UInt8]) {
     var scanner: ShellScanner = ShellScanner(bytes)
     (scanner.index, scanner.limit) = (range.lowerBound, range.upperBound)
-    var quoting: Quoting = initial
+    var quoting: Quoting = .bare
     while let byte = scanner.peek() {
       let (start, next): (Int, UInt8) = (scanner.index, scanner.peek(1) ?? 0)
       var meant: UInt8? = byte
@@ -27,8 +25,7 @@ struct QuotedWord {
       case (.bare, "'"): (quoting, meant) = (.single, nil)
       case (.bare, "\""): (quoting, meant) = (.double, nil)
       case (.single, "'"), (.double, "\""): (quoting, meant) = (.bare, nil)
-      case (.single, _), (.verbatim, _): break
-      case (.document, "\\") where next == UInt8(ascii: "\""): break
+      case (.single, _): break
       case (_, "\\") where next != 0 && (quoting == .bare || "$`\"\\\n".utf8.contains(next)):
         scanner.index += 1
         meant = next == 0x0A ? nil : next
@@ -55,8 +52,6 @@ struct QuotedWord {
     ).joined(separator: #"'"'"'"#)
     let text: String =
       switch quoting {
-      case .verbatim: insertion.text
-      case .document: insertion.text.map { "$`\\".contains($0) ? "\\\($0)" : "\($0)" }.joined()
       case .single: inSingleQuotes
       case .bare: "'" + inSingleQuotes + "'"
       case .double: "\"'" + inSingleQuotes + "'\""

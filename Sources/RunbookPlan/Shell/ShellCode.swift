@@ -19,7 +19,7 @@ package struct ShellCode: Sendable {
   var pipelines: [Pipeline] = []
   /// The starts of those that it can't.
   package var obscurePipelines: [Int] = []
-  /// The words and here-documents with a `|` that it has a shell run.
+  /// The words with a `|` that it has a shell run.
   var nested: [NestedCode] = []
   /// The lines that were meant to end a here-document, and that a space or tab turns into its text.
   package var paddedDelimiters: [Int] = []
@@ -65,7 +65,7 @@ package struct ShellCode: Sendable {
     pipelines = scanner.pipelines.found
     obscurePipelines += pipelines.filter { $0.stages.count > StrictPipelines.mostStages }.map(\.range.lowerBound)
     for code in nested {
-      guard let word = QuotedWord(code.range, in: scanner.bytes, quoting: code.quoting) else { continue }
+      guard let word = QuotedWord(code.range, in: scanner.bytes) else { continue }
       let inner: ShellCode = ShellCode(word.text)
       if !inner.obscurePipelines.isEmpty || code.losesEscapes && !inner.pipelines.isEmpty {
         obscurePipelines.append(code.range.lowerBound)
@@ -75,6 +75,11 @@ package struct ShellCode: Sendable {
 
   /// For each pipeline whose status `StrictPipelines` may change: the commands that it joins.
   package var pipelineStages: [[Range<Int>]] { pipelines.map(\.stages) }
+
+  /// The code that it has a shell run, with the offset of each such word.
+  package func nestedCode(in text: String) -> [(offset: Int, text: String)] {
+    nested.compactMap { code in QuotedWord(code.range, in: Array(text.utf8)).map { (code.range.lowerBound, $0.text) } }
+  }
 
   init() {}
 

@@ -7,8 +7,6 @@ struct ShellScanner {
     var delimiter: [UInt8]
     var isQuoted: Bool
     var stripsTabs: Bool
-    /// The shell that reads it as code, if any.
-    var runner: NestedCode.Runner?
   }
 
   let bytes: [UInt8]
@@ -102,12 +100,7 @@ struct ShellScanner {
           return
         }
       case UInt8(ascii: "<"), UInt8(ascii: ">"):
-        let documents = hereDocuments.count
         redirect(isInBrackets: position.isInBrackets)
-        // With a number before it, the document is not the standard input.
-        if hereDocuments.count > documents, !pipelines.isLenient, start > 0, !isDigit(bytes[start - 1]) {
-          hereDocuments[documents].runner = position.nesting.runnerOfInput
-        }
         pipelines.take(start..<index)
       default:
         if word(&position, until: end, floor: floor) { return }
@@ -484,12 +477,6 @@ extension ShellScanner {
         if word.count == line.count { found.paddedDelimiters.append(lineStart) } else { indented = indented ?? lineStart }
       }
       if let indented { found.paddedDelimiters.append(indented) }
-      if let runner = document.runner, bytes[start..<end].contains(UInt8(ascii: "|")) {
-        found.nested.append(
-          NestedCode(
-            range: start..<end, runner: runner, quoting: document.isQuoted ? .verbatim : .document,
-            losesEscapes: isInBackticks && (!document.isQuoted || bytes[start..<end].contains(UInt8(ascii: "\\")))))
-      }
       if document.isQuoted { continue }
       let (after, outerLimit) = (index, limit)
       (index, limit) = (start, end)

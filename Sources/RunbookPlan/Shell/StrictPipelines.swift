@@ -4,7 +4,7 @@
 /// Each command of a pipeline runs in a subshell whose parent reports its status to a judge, and holds both pipes open
 /// until then. So a reader that waits for the end of its input reports after its writer, and a writer that meets a
 /// closed pipe reports after its reader. The order of the reports is the rule. This needs only POSIX sh, and adds no line.
-/// The same is done inside each word or here-document that the code hands to a shell; see `NestedCode`.
+/// The same is done inside each word that the code hands to a shell; see `NestedCode`.
 package enum StrictPipelines {
   /// The judge keeps one bit for each command.
   static let mostStages: Int = 60
@@ -53,7 +53,7 @@ package enum StrictPipelines {
     for nested in code.nested where !nested.losesEscapes {
       let isSame: Bool = nested.runner == .sameShell
       guard !(isSame && code.setsLastPipe),
-        let word = QuotedWord(nested.range, in: bytes, quoting: nested.quoting)
+        let word = QuotedWord(nested.range, in: bytes)
       else {
         continue
       }
@@ -124,7 +124,7 @@ struct CodeInsertion {
 
 extension Pipeline {
   fileprivate func isComputed(in bytes: [UInt8]) -> Bool {
-    stages.contains { $0.count == 1 && bytes[$0.lowerBound] == QuotedWord.unknown }
+    stages.contains { bytes[$0].prefix { $0 > 0x20 }.elementsEqual([QuotedWord.unknown]) }
   }
 
   /// In bash, `time` measures the whole pipeline, and is no part of its first command.
