@@ -118,14 +118,14 @@ step last { run `echo last >> log` rollback `true` }
     assert "purge/mail" in screen.partition("From before the correction")[2]
 
 
-def remove_a_host_in_mid_upgrade(desk, drain):
+def remove_a_host_in_mid_upgrade(desk, drain, put=" on web"):
     list_hosts(desk, "a", "b", "c")
     write_on_hosts(
         desk,
         f"""
 rolling web by 1 {{
   step drain{drain} {{ run `echo drain-$web >> HERE/log` rollback at end `echo undrain-$web >> HERE/log` }}
-  step put on web {{ run `true` check `test $host != b` rollback `echo unput-$host >> HERE/log` }}
+  step put{put} {{ run `true` check `test $web != b` rollback `echo unput-$web >> HERE/log` }}
 }}
 """,
     )
@@ -143,7 +143,8 @@ def test_a_removed_host_is_put_back_only_if_its_work_is_undone(desk, drain, choi
     assert log(desk) == ["drain-a", "undrain-a", "drain-b", *on_b, "drain-c", "undrain-c"]
 
 
-def test_a_removed_host_stays_drained_after_a_choice_at_the_terminal(desk):
-    remove_a_host_in_mid_upgrade(desk, " on web")
+@pytest.mark.parametrize("put", ["", " on web"])
+def test_a_removed_host_stays_drained_after_a_choice_at_the_terminal(desk, put):
+    remove_a_host_in_mid_upgrade(desk, " on web", put)
     assert answer(desk, ["resume"], ("Choose 1 to 3", lambda: "2")) == 0
     assert log(desk)[-3:] == ["drain-b", "drain-c", "undrain-c"]

@@ -73,6 +73,12 @@ class ProtectedHosts(HostsTest):
         adopt = ("resume", "work", "--adopt", "--inventory=prod.csv", "--yes")
         self.assertIn("a new run with --environment prod", self.place.reprise(*adopt, status=64))
 
+    def test_an_input_that_a_correction_adds_has_no_default_for_its_hosts(self):
+        self.place.write("work", HOSTS.replace('input base = "test"', "") + ASK.replace("$base", ""))
+        self.plain(status=75)
+        self.place.write("work", HOSTS + ASK)
+        self.place.reprise("resume", "work", "--adopt", "--yes", status=64)
+
     def test_an_inventory_that_only_ansible_reads(self):
         self.configure(f"inventory = runbooks/hosts.ini\n{FROZEN}", "inventory = staging.csv")
         self.assertIn("prod-1 is a host of prod", self.plain(status=76))

@@ -133,8 +133,9 @@ package struct Admission: Sendable {
       let way: String = isNew ? (own == nil ? "add" : "use") : "start a new run with"
       throw .usage(
         "\(Self.words(hosts, of: other)), which sets another `\(name)` than this run would use",
-        help: "\(way) --environment \(other.name)"
-          + (input == nil ? "" : ", or choose the value with --input \(name)=VALUE"))
+        help: (input == nil ? "" : "choose the value with --input \(name)=VALUE, or ")
+          + "\(way) --environment \(other.name) in place of any --inventory. That takes all hosts of "
+          + "\(other.name), unless you narrow it with --limit")
     }
   }
 

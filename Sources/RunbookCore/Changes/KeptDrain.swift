@@ -39,15 +39,21 @@ extension RunState {
   /// without the rest of the work would put a half-changed host back into service.
   package func hostsAtWorkUnderDrain(among hosts: Set<String>) -> [String] {
     guard !hosts.isEmpty, rollbacks[Instance("")] == nil else { return [] }
+    // A local step works for the hosts of its batch.
+    func served(by id: TaskID) -> [String] {
+      (id.host.map { [$0] } ?? batchHosts(of: id) ?? []).filter {
+        hosts.contains($0) && abandonedHosts[$0] == nil
+      }
+    }
     let work: [TaskState] = tasks { task in
-      task.id.host.map(hosts.contains) == true && !isLeftBehind(task.id)
+      !served(by: task.id).isEmpty
         && (task.hasFailed || mayHaveChangedHost(task) && !task.isUndoneWell)
         && index.step(task.id.step)?.isUndoneAtEnd != true
     }
     let found: [String] = owedAtEnd.flatMap { drain -> [String] in
       let drained: [String] = [drain.host].compactMap(\.self) + groupsDrained(by: drain).joined()
       return work.filter { index.isMade($0.id.instance, inside: drain.instance) }
-        .compactMap(\.id.host).filter(drained.contains)
+        .flatMap { served(by: $0.id) }.filter(drained.contains)
     }
     return Set(found).sorted()
   }

@@ -93,7 +93,10 @@ import RunbookSystem
       of: edited.plan, edited.binding, as: state.identity,
       inventory: command.given.inventory ?? state.description?.inventory
     ).recalling(command.common.location)
-    if !Set(edited.binding.hosts.map(\.account)).isSubset(of: state.binding.hosts.map(\.account)) {
+    if !Set(edited.binding.hosts.map(\.account)).isSubset(of: state.binding.hosts.map(\.account))
+      || edited.binding.inputs != state.binding.inputs
+      || edited.plan.allSecrets.map(\.name) != state.plan.allSecrets.map(\.name)
+    {
       try admission.requireValuesOfHosts(isNew: false)
     }
     admission.warn(further: Environment.strayValues(in: edited, of: state))
