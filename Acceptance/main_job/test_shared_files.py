@@ -1,6 +1,7 @@
 """The rollback of a line edit takes back its own lines, also where others edit the same file."""
 
 import os
+import subprocess
 
 import pytest
 from host_scripts import AWK_SHELLS, SHELLS, HostScripts, edit
@@ -160,3 +161,104 @@ def test_machines_that_replace_each_others_line_restore_the_original(desk):
             desk.reprise("resume", "work", "--rerun", "join", status=None)
     assert desk.state() == "rolledBack"
     assert contents(file) == {"file": "leader=none\n"}
+
+
+RUN_IS_AT_WORK = "3600000:0"
+
+
+def test_a_later_line_that_matches_the_pattern_stays(scripts):
+    file = prepare(scripts.directory, "server old\nx\n")
+    scripts.call(SET, path=file, edits=[edit("server new", "^server")])
+    file.write_text("server new\nx\nserver two\n")
+    scripts.call(f"{COMPARE}; {UNDO}", path=file)
+    assert file.read_text() == "server old\nx\nserver two\n"
+
+
+def test_the_edits_of_a_later_step_are_not_repeated_on_the_lines_of_others(scripts):
+    file = prepare(scripts.directory, "server old\nx\n")
+    scripts.call(SET, path=file, edits=[edit("brief")])
+    scripts.call(SET, step="t2", path=file, edits=[edit("server new", "^server")])
+    file.write_text(file.read_text() + "server two\n")
+    scripts.call(f"{COMPARE}; {UNDO}", path=file)
+    assert file.read_text() == "server new\nx\nserver two\n"
+
+
+def test_a_line_that_the_run_has_rewritten_goes_with_the_whole_file(scripts):
+    file = prepare(scripts.directory, "port 1\n")
+    scripts.call(SET, path=file, edits=[edit("limit 1k")])
+    file.write_text("port 1\nlimit 1024\n")
+    scripts.call(f"{COMPARE}; {UNDO}", path=file, idle=RUN_IS_AT_WORK)
+    assert file.read_text() == "port 1\n"
+
+
+@pytest.mark.parametrize(
+    ("old", "changed", "decided"),
+    [
+        ("x\nno 1\n", "x\nno 2\n", "x\nno 1\nno 2\n"),
+        ("no 1\nx\n", "x\nno 1\ny\n", "x\nno 1\ny\n"),
+        ("x\nMatch User a\n no\n y\n", "x\n", "x\nMatch User a\n no\n"),
+        ("[a]\nno\ny\n[b]\ny\n", "[b]\ny\n", "[b]\ny\n[a]\nno\n"),
+        ("top\nno\nend\n", "top\ntheirs\nend\n", "top\nno\ntheirs\nend\n"),
+    ],
+)
+def test_a_removed_line_whose_place_is_in_doubt_needs_a_decision(scripts, old, changed, decided):
+    file = prepare(scripts.directory, old)
+    scripts.call(SET, path=file, edits=[edit("", "^ ?no", verb="remove")])
+    file.write_text(changed)
+    assert "was changed" in scripts.call(COMPARE, path=file, status=1)
+    scripts.call(UNDO, path=file)
+    assert file.read_text() == decided
+
+
+def test_hosts_put_back_their_neighbouring_lines_without_a_decision(scripts):
+    file = prepare(scripts.directory, "top\nrule a\nrule b\nend\n")
+    for host in "ba":
+        scripts.call(SET, host, path=file, edits=[edit(f"rule {host}", verb="remove")])
+    for host in "ba":
+        scripts.call(f"{COMPARE}; {UNDO}", host, path=file)
+    assert file.read_text() == "top\nrule a\nrule b\nend\n"
+
+
+def test_the_same_line_in_another_section_is_not_the_steps(scripts):
+    file = prepare(scripts.directory, "[a]\nk=0\n[b]\n")
+    scripts.call(SET, path=file, edits=[edit("k=1", section="a")])
+    file.write_text("[a]\nk=2\n[b]\nk=1\n")
+    assert "was changed" in scripts.call(COMPARE, path=file, status=1)
+    scripts.call(UNDO, path=file)
+    assert file.read_text() == "[a]\nk=0\n[b]\nk=1\n"
+
+
+def test_a_record_without_the_edited_version_is_taken_back(scripts):
+    file = prepare(scripts.directory, "k=0\n")
+    scripts.call(SET, path=file, edits=[edit("k=1", "^k=")])
+    (edited,) = scripts.directory.glob("a/**/edited")
+    assert edited.stat().st_mode & 0o077 == 0
+    edited.unlink()
+    file.write_text("k=1\nmine\n")
+    scripts.call(f"{COMPARE}; {UNDO}", path=file)
+    assert file.read_text() == "k=0\nmine\n"
+
+
+@pytest.mark.parametrize("scripts", SHELLS, indirect=True)
+def test_the_lock_of_another_user_is_taken_over_only_after_its_process_has_ended(scripts):
+    file = prepare(scripts.directory, "x\n")
+    without_waiting = f'sleep() {{ [ "$1" = 1 ]; }}; {SET}'
+    other = f"host=b HOME={scripts.directory}/b reprise_mark=other"
+    meanwhile = f"meanwhile() {{ {other}; {without_waiting}; }}"
+    held = f"{meanwhile}; reprise_lock_store make; reprise_target; reprise_in_turn meanwhile"
+    assert "has been locked" in scripts.call(held, path=file, edits=[edit("b")], status=1)
+    scripts.call(f"reprise_end_turn() {{ :; }}; {SET}", path=file, edits=[edit("a")])
+    scripts.call(without_waiting, "b", path=file, edits=[edit("b")])
+    assert contents(file) == {"file": "x\na\nb\n"}
+
+
+def test_an_append_only_directory_gets_no_lock(tmp_path):
+    file = prepare(tmp_path, "x\n")
+    if subprocess.run(["chattr", "+a", file.parent], capture_output=True).returncode:
+        pytest.skip("this user or filesystem can't make a directory append-only")
+    try:
+        said = HostScripts(tmp_path, "dash").call(f"({SET}) || :", path=file, edits=[edit("a")])
+    finally:
+        subprocess.run(["chattr", "-a", file.parent], check=True)
+    assert "append-only" in said
+    assert os.listdir(file.parent) == ["file"]

@@ -137,3 +137,20 @@ def test_a_setting_goes_above_the_include_of_cloud_init_and_is_undone(desk):
     assert NO.strip().lower() in settings(file)
     desk.reprise("rollback", "work", "--yes")
     assert file.read_text() == old
+
+
+def test_a_subsystem_is_defined_only_once(tmp_path):
+    file = configure(tmp_path, "Subsystem sftp /bin/true\nSubsystem other /bin/true\n", "")
+    line = "Subsystem sftp internal-sftp"
+    HostScripts(tmp_path, "dash").call("reprise_set_line", path=file, edits=[edit(line)])
+    assert file.read_text() == f"{line}\nSubsystem other /bin/true\n"
+
+
+def test_a_changed_drop_in_does_not_concern_the_rollback(tmp_path):
+    scripts, file = HostScripts(tmp_path, "dash"), configure(tmp_path, INCLUDE + "Port 22\n", YES)
+    old = file.read_text()
+    scripts.call("reprise_set_line", path=file, edits=[edit(NO.strip())])
+    (tmp_path / "sshd_config.d/50-cloud.conf").unlink()
+    file.write_text(file.read_text() + "AllowUsers ada\n")
+    scripts.call("reprise_recheck_write; reprise_undo_write", path=file)
+    assert file.read_text() == old + "AllowUsers ada\n"

@@ -804,7 +804,7 @@ reprise_is_undone() (
 reprise_forget() {
   reprise_drop_spare "$_kept"
   set --
-  for _note in path begun was had before flags inode left edits rights states undoing merge void nothing leave purged; do
+  for _note in path begun was had before flags inode left edits edited rights states undoing merge void nothing leave purged; do
     set -- "$@" "${_kept:?}/$_note"
   done
   rm -rf -- "$@"

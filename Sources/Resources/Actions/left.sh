@@ -188,7 +188,7 @@ reprise_each_in_store() {
 reprise_purge_kept() {
   reprise_drop_spare "$_kept"
   if [ -d "$_kept/was" ]; then : > "$_kept/purged"; fi
-  rm -rf -- "$_kept/was" "$_kept"/replaced*
+  rm -rf -- "$_kept/was" "$_kept/edited" "$_kept"/replaced*
 }
 
 # Deletes the whole backup directory, for a run that will never be rolled back.

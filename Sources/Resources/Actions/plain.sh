@@ -98,7 +98,7 @@ reprise_write_plain() {
     reprise_leave_plain_as_it_is
     return
   fi
-  reprise_complete_record
+  reprise_complete_record "$_draft"
   reprise_install reprise_finish_plain
 }
 

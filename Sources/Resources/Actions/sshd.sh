@@ -75,7 +75,7 @@ reprise_split_sshd() {
 # Sets _sshd_rules to the part of the awk program of edit.sh that knows sshd:
 #   outer…[o]         the settings of other files. outerAt is 0 before this file, -1 after it, or the line of the `Include`
 #   isCumulative      all values of the keyword count
-#   isUnordered       the last value wins in some releases of OpenSSH, so there must be only one
+#   isUnordered       some releases of OpenSSH take the last value or refuse a second, so there must be only one
 #   isOnlyGlobal      `Match all` does not override the keyword
 #   rival             the first line that gives the keyword of the edit e a value, itself or by including another value
 #   placeGlobal       the line to replace, or -1 once it has added the line and removed it from further down
@@ -103,7 +103,7 @@ reprise_define_sshd_rules() {
       return text == "without-password" ? "prohibit-password" : tolower(text) ~ /^(yes|no)$/ ? tolower(text) : text
     }
     function isCumulative(word) { return word ~ /^(acceptenv|(allow|deny)(groups|users)|host(certificate|key)|include|listenaddress|logverbose|port)$/ }
-    function isUnordered(word) { return word ~ /^(fingerprinthash|ipqos|(persource)?maxstartups|persourcenetblocksize|streamlocalbindmask)$/ }
+    function isUnordered(word) { return word ~ /^(fingerprinthash|ipqos|(persource)?maxstartups|persourcenetblocksize|streamlocalbindmask|subsystem .*)$/ }
     function isOnlyGlobal(word) {
       if (word ~ /^(addressfamily|ciphers|compression|debianbanner|host(certificate|key|keyalgorithms)|include|kexalgorithms|listenaddress)$/) return 1
       if (word ~ /^(gssapi(cleanupcredentials|keyexchange|strictacceptorcheck)|ignoreuserknownhosts|versionaddendum|xauthlocation)$/) return 1

@@ -62,6 +62,7 @@ reprise_rebuild() {
 # Makes ./$_name, or its absence, the version that the record $1 has replaced.
 reprise_set_before() {
   reprise_drop_spare "$1"
+  rm -f -- "$1/edited"
   reprise_read_state "./$_name"
   if [ -e "./$_name" ]; then
     reprise_make_private "$1/was"
@@ -98,11 +99,16 @@ reprise_read_edits() {
 reprise_repeat_edits() {
   reprise_read_edits "$1"
   _is_repeat=yes
-  { IFS= read -r _new_mode && IFS= read -r _new_owner; } < "$1/rights"
   reprise_create ./.reprise-next "$(cat -- "$_kept/flags" 2> /dev/null)"
   reprise_edit "./$_name" > ./.reprise-next
   reprise_copy_metadata "./$_name" ./.reprise-next
   mv -f -- ./.reprise-next "./$_name"
+  reprise_repeat_rights "$1"
+}
+
+# Gives ./$_name the mode and owner that the line edits of the record $1 have named.
+reprise_repeat_rights() {
+  { IFS= read -r _new_mode && IFS= read -r _new_owner; } < "$1/rights"
   if [ -n "$_new_owner" ]; then reprise_change_owner "./$_name" "$_new_owner" "$_new_mode"; fi
   if [ -n "$_new_mode" ]; then chmod -- "$_new_mode" "./$_name"; fi
   reprise_require_no_obstacle "$_path"
@@ -113,6 +119,7 @@ reprise_add_left() {
   reprise_read_state "./$_name"
   echo "$_state" >> "$1/left"
   reprise_sync "$1/left"
+  reprise_keep_edited "./$_name" "$1"
 }
 
 # Moves the record $1, whose change is not in the file, onto ./$_name. Until this rollback ends, the next record may
@@ -213,6 +220,10 @@ reprise_report_no_record() {
   reprise_report_loss "$reprise_path" "this host has nothing any more of what stood there"
 }
 
+# Whether the comparison may have let a change pass as the run's own. It has no periods after a decision, and a decision about
+# another host may have changed a shared file since.
+reprise_is_excused() { [ -n "${reprise_idle-}" ] && [ -z "${reprise_siblings-}" ]; }
+
 reprise_undo_record() {
   if reprise_is_backup_gone; then
     reprise_forget
@@ -226,7 +237,8 @@ reprise_undo_record() {
   if [ -z "$_cover" ] && [ -n "$_later" ] && [ ! -d "$_kept/was" ] && [ ! -e "$_kept/edits" ]; then _gaps="${_gaps% now} now"; fi
   reprise_keep_gaps
   _is_merging=
-  if [ -z "$_void" ] && [ -n "$_gaps" ] && reprise_can_merge; then
+  # If the run itself has rewritten the step's lines, nobody was asked, and only the whole old file is sure to be without them.
+  if [ -z "$_void" ] && [ -n "$_gaps" ] && reprise_can_merge && { ! reprise_is_excused || reprise_has_own_lines; }; then
     _is_merging=yes
     # The file will not have this version again either.
     reprise_keep_version "$_kept/was/$_name" earlier
