@@ -183,11 +183,12 @@ def test_the_edits_of_a_later_step_are_not_repeated_on_the_lines_of_others(scrip
     assert file.read_text() == "server new\nx\nserver two\n"
 
 
-def test_a_line_that_the_run_has_rewritten_goes_with_the_whole_file(scripts):
+@pytest.mark.parametrize("done", ["yes", ""])
+def test_a_line_that_the_run_has_rewritten_goes_with_the_whole_file(scripts, done):
     file = prepare(scripts.directory, "port 1\n")
     scripts.call(SET, path=file, edits=[edit("limit 1k")])
     file.write_text("port 1\nlimit 1024\n")
-    scripts.call(f"{COMPARE}; {UNDO}", path=file, idle=RUN_IS_AT_WORK)
+    scripts.call(f"{COMPARE}; {UNDO}", path=file, idle=RUN_IS_AT_WORK, done=done)
     assert file.read_text() == "port 1\n"
 
 
@@ -198,12 +199,13 @@ def test_a_line_that_the_run_has_rewritten_goes_with_the_whole_file(scripts):
         ("no 1\nx\n", "x\nno 1\ny\n", "x\nno 1\ny\n"),
         ("x\nMatch User a\n no\n y\n", "x\n", "x\nMatch User a\n no\n"),
         ("[a]\nno\ny\n[b]\ny\n", "[b]\ny\n", "[b]\ny\n[a]\nno\n"),
+        ("x\n[no]\nno\n", "x\ny\n", "x\ny\n[no]\nno\n"),
         ("top\nno\nend\n", "top\ntheirs\nend\n", "top\nno\ntheirs\nend\n"),
     ],
 )
 def test_a_removed_line_whose_place_is_in_doubt_needs_a_decision(scripts, old, changed, decided):
     file = prepare(scripts.directory, old)
-    scripts.call(SET, path=file, edits=[edit("", "^ ?no", verb="remove")])
+    scripts.call(SET, path=file, edits=[edit("", "^[ []?no", verb="remove")])
     file.write_text(changed)
     assert "was changed" in scripts.call(COMPARE, path=file, status=1)
     scripts.call(UNDO, path=file)

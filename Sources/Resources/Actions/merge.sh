@@ -79,7 +79,11 @@ reprise_has_replaced_sibling() {
 # Whether nobody has changed the lines that the record _kept and the later ones have set, or the places of those it has removed.
 reprise_has_own_lines() {
   reprise_may_restore_rights || return 1
-  if reprise_is_taken_back; then return 0; fi
+  if reprise_is_taken_back; then
+    # An `apply` may have rewritten them before it failed.
+    [ ! -s "$_merge/lost" ] || [ -z "${reprise_idle-}" ] || ! (reprise_read_clock && reprise_is_of_run Y "$_path")
+    return
+  fi
   [ -z "$_is_in_doubt" ] || return 1
   if reprise_are_independent "$_later"; then
     reprise_is_alike "$_merge/edited" "$_merge/found"
@@ -218,6 +222,10 @@ reprise_take_back() {
       if (from > upTo && hasStranger(from, isOpening(1, first)) && !isPerHost()) isInDoubt = 1
       if (place < 0 && !((from - 1) in now) && (upTo + 1) in now) place = now[upTo + 1] - 1
       for (n = from - 1; place < 0; n--) if (n in now) place = now[n]
+      # A block that comes back must not take in the lines of others.
+      if (from > upTo && block[1, last] != block[1, first - 1] "") {
+        while (place < size[3] && !((place + 1) in known) && !isOpening(3, place + 1)) place++
+      }
       putBack(place, first, last)
     }
     function hasStranger(below, isAcrossBlocks, above, n) {
