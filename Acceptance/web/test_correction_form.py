@@ -42,7 +42,9 @@ class CorrectionForm(ServedTest):
         self.assertEqual(self.lines("releases"), ["2"])
 
     def test_a_rewind_beyond_the_limit_of_the_last_resume(self):
-        (self.place.runbooks / "hosts.csv").write_text("name,reprise_connection\na,local\nb,local\n")
+        (self.place.runbooks / "hosts.csv").write_text(
+            "name,reprise_connection\na,local\nb,local\n"
+        )
         file = f"{self.place.runbooks}/$host"
         self.place.write(
             "job",

@@ -74,7 +74,9 @@ class ProtectedHosts(HostsTest):
         self.assertIn("a new run with --environment prod", self.place.reprise(*adopt, status=64))
 
     def test_an_input_that_a_correction_adds_has_no_default_for_its_hosts(self):
-        self.place.write("work", HOSTS.replace('input base = "test"', "") + ASK.replace("$base", ""))
+        self.place.write(
+            "work", HOSTS.replace('input base = "test"', "") + ASK.replace("$base", "")
+        )
         self.plain(status=75)
         self.place.write("work", HOSTS + ASK)
         self.place.reprise("resume", "work", "--adopt", "--yes", status=64)

@@ -34,7 +34,9 @@ struct Declarer: FilePass {
   private func declare(_ input: InputSyntax) {
     let type = input.type ?? input.defaultValue?.value.type ?? .string
     if !input.isUntyped { checkDefault(input.defaultValue, type) }
-    if type == .string || type == .list, input.limits["in"] == nil, CredentialName.fits(input.name.text) {
+    if type == .string || type == .list, input.limits["in"] == nil,
+      CredentialName.fits(input.name.text)
+    {
       report(
         .credentialInput,
         "`\(input.name.text)` is named like a credential, but an input is stored and shown",
