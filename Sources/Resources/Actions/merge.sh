@@ -167,6 +167,7 @@ reprise_resume_from() {
 #   align       sets to[n] to the line of the file b that is the line n of `new`. It goes by lines that are unique in both
 #   isOpening   whether the line begins a block. It stays while others have lines in that
 #   undo        takes back one change: the lines from..upTo of `new` have replaced first..last of `old`
+#               A block that comes back goes below the lines of others, so that it does not take them in
 #   hasStranger whether the gap that removed lines have left holds a line of others, which may belong above or below them
 #   isPerHost   whether an edit removes a line by the host's name. Its neighbours are then other hosts' lines, in no order
 #   putBack     puts the lines first..last of `old` after the line `place`, or else into their own block
@@ -222,7 +223,6 @@ reprise_take_back() {
       if (from > upTo && hasStranger(from, isOpening(1, first)) && !isPerHost()) isInDoubt = 1
       if (place < 0 && !((from - 1) in now) && (upTo + 1) in now) place = now[upTo + 1] - 1
       for (n = from - 1; place < 0; n--) if (n in now) place = now[n]
-      # A block that comes back must not take in the lines of others.
       if (from > upTo && block[1, last] != block[1, first - 1] "") {
         while (place < size[3] && !((place + 1) in known) && !isOpening(3, place + 1)) place++
       }
