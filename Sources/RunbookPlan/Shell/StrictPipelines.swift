@@ -124,7 +124,9 @@ struct CodeInsertion {
 
 extension Pipeline {
   fileprivate func isComputed(in bytes: [UInt8]) -> Bool {
-    stages.contains { bytes[$0].prefix { $0 > 0x20 }.elementsEqual([QuotedWord.unknown]) }
+    stages.contains { stage in
+      bytes[stage].prefix { !" \t\n".utf8.contains($0) }.elementsEqual([QuotedWord.unknown])
+    }
   }
 
   /// In bash, `time` measures the whole pipeline, and is no part of its first command.
