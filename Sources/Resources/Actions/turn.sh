@@ -12,12 +12,12 @@ reprise_in_turn() (
   _turn=${_parent%/}/.reprise-lock
   if [ "${#_name}" -le 200 ]; then _turn=$_turn.$_name; fi
   # Cloned machines may have the same name, and a reboot changes the place.
-  _turn_owner="${host-local} on $(uname -n) with $_store"
+  read -r _turn_machine < /proc/sys/kernel/hostname || _turn_machine=unknown
+  _turn_owner="${host-local} on $_turn_machine with $_store"
   _turn_place=$(_directory=$_store && reprise_find_place && echo "$_place")
   # A process id has its meaning in one boot and one namespace.
   _turn_space=$(readlink /proc/self/ns/pid 2> /dev/null) && _turn_space="$_turn_space ${_turn_place%% *}" || _turn_space=unknown
-  # shellcheck disable=SC2016 # the other shell expands it
-  _turn_process=$(exec sh -c 'echo "$PPID"')
+  read -r _turn_process _ < /proc/self/stat || _turn_process=0 _turn_space=unknown
   _turn_holder="$reprise_mark${reprise_tag-} of $_turn_owner (process $_turn_process in $_turn_space) ($_turn_place)"
   trap reprise_end_turn EXIT
   trap 'exit 143' HUP TERM
