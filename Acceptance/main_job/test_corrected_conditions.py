@@ -119,13 +119,14 @@ step last { run `echo last >> log` rollback `true` }
 
 
 def remove_a_host_in_mid_upgrade(desk, drain, put=" on web"):
+    name = "$host" if put else "$web"
     list_hosts(desk, "a", "b", "c")
     write_on_hosts(
         desk,
         f"""
 rolling web by 1 {{
   step drain{drain} {{ run `echo drain-$web >> HERE/log` rollback at end `echo undrain-$web >> HERE/log` }}
-  step put{put} {{ run `true` check `test $web != b` rollback `echo unput-$web >> HERE/log` }}
+  step put{put} {{ run `true` check `test {name} != b` rollback `echo unput-{name} >> HERE/log` }}
 }}
 """,
     )

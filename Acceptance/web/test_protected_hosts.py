@@ -26,7 +26,8 @@ class HostsTest(ConfiguredTest):
         self.configure(f"inventory = prod.csv\ninput = base=live\n{prod}", staging, login + rest)
 
     def plain(self, *words, status=0):
-        if "input base" in (self.place.runbooks / "work.runbook").read_text():
+        is_given = any(word.startswith("--input=base=") for word in words)
+        if not is_given and "input base" in (self.place.runbooks / "work.runbook").read_text():
             words += ("--input=base=test",)
         return self.place.reprise("run", "work", *LOGIN, *words, status=status, warnings=True)
 

@@ -172,9 +172,10 @@ package struct RewindTrial {
       screen.says("may still be running there") || screen.says("you have undone it yourself")
       || screen.says("before it was known to have started")
     let gone = isOutageFinal ? venue.hosts.world.withLock { $0.unreachable } : nil
+    let removed = Set(oracle.runbook.hosts).subtracting(file.hosts)
     return try
       (screen.commands("resume") + screen.commands("rollback").filter { $0.has("--without") })
-      .filter { $0.hosts(of: "--without").allSatisfy { $0 == gone || !file.hosts.contains($0) } }
+      .filter { $0.hosts(of: "--without").allSatisfy { $0 == gone || removed.contains($0) } }
       .filter { (!$0.has("--accept") || !isUnverified) && !$0.has("--original") }
   }
 
