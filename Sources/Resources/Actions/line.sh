@@ -36,6 +36,8 @@ content() {
 
 reprise_set_line() {
   reprise_lock_store make
+  # The lock names the store, which a host without `flock` has not looked for yet.
+  [ -n "${_store-}" ] || reprise_find_store make
   if [ -n "${reprise_parents-}" ]; then reprise_make_parents; fi
   reprise_target
   reprise_in_turn reprise_write
