@@ -363,11 +363,12 @@ extension RunOpening {
   /// Records the answer to a `confirm` of a run without an owner. The next owner acts on it.
   ///
   /// - Parameter next: how to leave the run after a yes to its last open question.
+  /// - Parameter editPassedOver: the mark of an edit that the approver has chosen to do without.
   /// - Throws: if the step is not waiting for an answer, or its question no longer has the `mark`. Nothing is
   ///   changed then.
   package init(
     answering question: Instance, mark: String? = nil, isApproved: Bool, comment: String? = nil,
-    then next: StopReason? = nil, in state: RunState, by opener: Opener
+    then next: StopReason? = nil, editPassedOver: String? = nil, in state: RunState, by opener: Opener
   ) throws(NotAskedProblem) {
     let asked = state.questions(of: question).filter { !state.isTooLate(toAnswer: $0, at: opener.now) }
     if state.outcome != nil || asked.isEmpty { throw NotAskedProblem() }
@@ -375,6 +376,7 @@ extension RunOpening {
     self.state = state
     facts = []
     takeOver(opener, only: state.owner.only?.sorted())
+    if let editPassedOver { record(.originalKept(mark: editPassedOver, by: opener.person), opener) }
     for id in asked {
       let event =
         isApproved

@@ -27,6 +27,8 @@ package struct Approval: Sendable {
   var group: String?
   /// False keeps a stopped run from going on by itself.
   var continues: Bool = true
+  /// The mark of an edit that the person has chosen to do without. A run that is at work goes on without it anyway.
+  package var editPassedOver: String?
 
   package init(
     of question: Instance, mark: String?, isGranted: Bool, comment: String?, by person: String
@@ -59,7 +61,7 @@ package struct Approval: Sendable {
     }
     let isRecorded = try await RunSession.answer(
       question, of: run.id, isApproved: isGranted, comment: comment, by: person, in: store,
-      epoch: epoch, mark: mark, continues: continues)
+      epoch: epoch, mark: mark, continues: continues, editPassedOver: editPassedOver)
     return isRecorded ? .recorded : try await refusal(in: run, store)
   }
 

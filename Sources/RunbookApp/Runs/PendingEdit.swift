@@ -54,6 +54,12 @@ package struct PendingEdit: Sendable {
     isPassedOver = given.corrections.editPassedOver == mark
   }
 
+  /// Nil also if a person has chosen to do without this very edit.
+  package init?(undecidedOf state: RunState, in store: any RunStore) async {
+    await self.init(of: state, in: store)
+    if isPassedOver { return nil }
+  }
+
   /// If the runbook's files have their old texts, its stored plan stands, whatever this release would make of them.
   ///
   /// - Parameter known: the mark of those texts.

@@ -156,12 +156,14 @@ import RunbookSystem
         isLimited: !guest.rights.isFull)
       if let problem = values.problem { throw Refusal.forbiddenPath(problem) }
     }
-    if answer.isYes, !original { try await refuseEdit(of: state) }
+    let edit: PendingEdit? = answer.isYes ? await PendingEdit(undecidedOf: state, in: store) : nil
+    if !original, let edit { throw Refusal.edited(edit) }
     var approval = Approval(
       of: task.instance, mark: mark, isGranted: answer.isYes, comment: text,
       by: person)
     approval.group = guest.group(answering: task.step, of: state)
     approval.continues = answer.resumes != false
+    approval.editPassedOver = edit?.mark
     switch try await approval.submit(
       to: run, in: store, timeout: Self.patience, epoch: state.owner.epoch)
     {
@@ -241,7 +243,7 @@ import RunbookSystem
   }
 
   private func refuseEdit(of state: RunState) async throws {
-    if let edit = await PendingEdit(of: state, in: store), !edit.isPassedOver {
+    if let edit = await PendingEdit(undecidedOf: state, in: store) {
       throw Refusal.edited(edit)
     }
   }

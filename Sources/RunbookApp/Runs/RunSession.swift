@@ -130,15 +130,15 @@ package struct RunSession {
   package static func answer(
     _ question: Instance, of run: String, isApproved: Bool, comment: String? = nil,
     by name: String = Person.current.signature, in store: any RunStore, epoch: Int? = nil,
-    mark: String? = nil, continues: Bool = true
+    mark: String? = nil, continues: Bool = true, editPassedOver: String? = nil
   ) async throws(JournalError) -> Bool {
     let blackout: Blackout? = isApproved ? try await Obstacle.afterAnswer(in: store.state(of: run), store) : nil
     let taken = try await takeOver(run, in: store, options: DriveOptions(), by: name) {
       (state, opener) throws(NotAskedProblem) in
       try RunOpening(
         answering: question, mark: mark, isApproved: isApproved, comment: comment,
-        then: blackout.map(StopReason.blackout) ?? state.nextAfterAnswer(continues: continues), in: state,
-        by: opener)
+        then: blackout.map(StopReason.blackout) ?? state.nextAfterAnswer(continues: continues),
+        editPassedOver: editPassedOver, in: state, by: opener)
     }
     guard case .success(let session) = taken else { return false }
     if let epoch, session.before.owner.epoch != epoch {

@@ -76,7 +76,8 @@ struct ApproveCommand: Command {
     } else if value != nil {
       throw CommandError.usage("`\(step)` does not ask for a value", help: "remove --value")
     }
-    if !deny, !original, let edit = await PendingEdit(of: state, in: store), !edit.isPassedOver {
+    let edit: PendingEdit? = deny ? nil : await PendingEdit(undecidedOf: state, in: store)
+    if !original, let edit {
       let stop = summary.owner == nil ? "" : common.commands.stop(summary.id) + " && "
       let lines =
         edit.lines(common.commands) + [Line("Nothing was approved.")] + Line("To review the edit, and choose:  ").ending(with: stop + common.commands.resume(state))
@@ -86,9 +87,10 @@ struct ApproveCommand: Command {
     }
     let texts = state.wordings(of: state.questions(of: asked)).map(\.text)
     // Without `--seen`, the mark only makes sure that the texts printed are those answered.
-    let approval = Approval(
+    var approval = Approval(
       of: asked, mark: seen ?? (isRepeated ? nil : state.mark(of: asked)), isGranted: !deny,
       comment: value ?? comment, by: Person.current.signature)
+    approval.editPassedOver = edit?.mark
     switch try await approval.submit(to: summary, in: store, timeout: 30_000) {
     case .delivered:
       write(summary.id, asked.path, texts)

@@ -217,7 +217,7 @@ import Synchronization
     // Somebody may have edited the runbook or a file while the question was waiting.
     let approve: @Sendable (OperatorCommand) -> Void = { command in
       Task {
-        guard let now = try? await store.state(of: state.runID), let edit = await PendingEdit(of: now, in: store), !edit.isPassedOver
+        guard let now = try? await store.state(of: state.runID), let edit = await PendingEdit(undecidedOf: now, in: store)
         else { return _ = sender.yield(command) }
         for line in ["Not approved: choose a version first.", "Edited: " + edit.subject] { screen.show(.engine(.notice(line))) }
         sender.yield(.detach)
