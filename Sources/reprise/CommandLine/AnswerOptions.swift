@@ -29,6 +29,14 @@ struct AnswerOptions: ParsableArguments {
 }
 
 extension PresetAnswer {
+  /// The step that has already got its answer, if no other asks for this value.
+  func answeredStep(in state: RunState) -> Step? {
+    guard case .next(let name) = target else { return nil }
+    let asking: [Step] = state.index.steps.filter { $0.askedValue?.name == name }
+    return asking.allSatisfy { state.tasks[TaskID($0.path)]?.confirmedBy != nil }
+      ? asking.first : nil
+  }
+
   /// Throws unless the run may still ask this person for such a value.
   func check(against state: RunState, _ commands: Commands) throws(CommandError) {
     guard case .next(let name) = target else { return }
@@ -38,7 +46,7 @@ extension PresetAnswer {
     let named = open.filter { $0.askedValue?.name == name }
     let waiting = named.first { step in state.questions.contains { $0.step == step.path } }
     guard let step = waiting ?? named.first(where: fits) ?? named.first else {
-      if let answered = state.index.steps.first(where: { $0.askedValue?.name == name }) {
+      if let answered = answeredStep(in: state) {
         let wish = ["--rewind-to", answered.path, "--answer", name + "=" + text].map {
           " " + Commands.quoted($0)
         }.joined()

@@ -44,6 +44,22 @@ extension ResumeCommand {
     return await PendingEdit(of: try await store.state(of: run.id), in: store)
   }
 
+  /// Another answer to an `ask` is a correction, which goes back to that question. `--yes` does not choose it.
+  @MainActor func changingAnswer(of run: RunSummary, in store: any RunStore) async throws
+    -> ResumeCommand?
+  {
+    guard !corrects, !answers.words.isEmpty, decided.rerun.isEmpty, run.owner == nil, !run.isOver
+    else { return nil }
+    let state: RunState = try await store.state(of: run.id)
+    let answered: [StepPath] = answers.presets.compactMap { $0.answeredStep(in: state)?.path }
+    guard state.corrections.rewind == nil,
+      let first = state.index.steps.first(where: { answered.contains($0.path) })
+    else { return nil }
+    var command: ResumeCommand = self
+    (command.edits.rewindTo, command.consent.confirmsAll) = (first.path, false)
+    return command
+  }
+
   /// The same command, reading the files as they are now.
   func reviewing(_ id: String) -> ResumeCommand {
     var command = self

@@ -117,6 +117,7 @@ struct ResumeCommand: Command {
         return status
       }
     }
+    if let command = try await changingAnswer(of: summary, in: store) { return try await command.resume(stage) }
     let edit = try await pendingEdit(of: summary, in: store)
     if stage == .typed, !readsRunbook, !edits.original, hasNewValues || edit?.isPassedOver == false {
       return try await reviewing(summary.id).resume(.undecided)
