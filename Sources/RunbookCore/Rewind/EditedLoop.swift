@@ -35,7 +35,9 @@ package struct EditedLoop {
       if sizes != before.counts(was, of: total, environment: old.environment) {
         cut(by: sizes, environment: new.environment)
       }
-      if event != nil || before.pool(of: group) != after.pool(of: group), leavesBatchBehind(group) {
+      let isCutOtherwise: Bool = event != nil || before.pool(of: group) != after.pool(of: group)
+      if leavesBatchBehind(group, in: before) ? isCutOtherwise : leavesBatchBehind(group, in: after)
+      {
         compareWithFreshBatches(of: group, sizes: now, environment: new.environment)
       }
     } else if old.source != new.source
@@ -106,15 +108,15 @@ package struct EditedLoop {
   }
 
   /// Whether a change that outlasts its batch reads the group, as in ``run `create-pool $web` ``.
-  private func leavesBatchBehind(_ group: GroupID) -> Bool {
+  private func leavesBatchBehind(_ group: GroupID, in state: RunState) -> Bool {
     let steps: [Step] =
-      before.index.node(named: place.path).map(before.index.paths)?.compactMap(before.index.step)
+      state.index.node(named: place.path).map(state.index.paths)?.compactMap(state.index.step)
       ?? []
     return steps.contains { step in
       guard step.changesHost && step.isUndoneAtEnd != true || !step.outputs.isEmpty else {
         return false
       }
-      let table: NameTable = before.plan.environments[step.environment]
+      let table: NameTable = state.plan.environments[step.environment]
       let reads = StepReads(step, table)
       return table.meanings.contains { name, meaning in
         meaning == .group(group)

@@ -15,11 +15,14 @@ extension RunState {
       ? formerMembers.map(Target.host).filter {
         tasks.contains(TaskID(step.path, on: $0, batch: step.batch))
       } : known.hosts
-    return !hosts.isEmpty
-      && hosts.allSatisfy {
-        tasks[TaskID(step.path, on: $0, batch: step.batch)]?.outcome == .abandoned
-      }
-      && !runsInAnotherBatch(step)
+    let own: [TaskState?] = hosts.map { tasks[TaskID(step.path, on: $0, batch: step.batch)] }
+    guard !own.isEmpty, own.allSatisfy({ $0?.outcome == .abandoned }), !runsInAnotherBatch(step)
+    else { return false }
+    // A batch keeps the name of a removed host. Its `where` is judged as if the batch had been cut without that host.
+    let isOnlyListed: Bool =
+      !step.batch.isEmpty && index.step(step.path)?.condition != nil
+      && own.allSatisfy { $0.map { $0.attempts.isEmpty && !isLeftBehind($0.id) } == true }
+    return !isOnlyListed || isMeantForRemovedHost(step)
   }
 
   /// Whether the step's `where` selects no host, in any batch, but might have selected one that an adoption has removed.
