@@ -26,9 +26,10 @@ struct GeneratedRewindTests {
   @Test(arguments: [3768, 3416, 4779] as [UInt64])
   func onceFoundAFaultInKeeping(seed: UInt64) async throws { try await onceFoundAFault(seed: seed) }
 
-  /// In turn: a host that is added to a `rolling` in which an action is in doubt, and a backup that is taken again over a
-  /// failed migration whose rollback was skipped.
-  @Test(arguments: [312, 10852] as [UInt64])
+  /// In turn: a host that is added to a `rolling` in which an action is in doubt, a backup that is taken again over a
+  /// failed migration whose rollback was skipped, an accepted phase that is tried again, a `where` in the batch of a
+  /// removed host, and twice a new step that names the hosts of a batch which a fresh run would not have.
+  @Test(arguments: [312, 10852, 103603, 104906, 204723, 205098] as [UInt64])
   func onceFoundAFaultByTheFirstCommand(seed: UInt64) async throws {
     let report = try await RewindTrial.run(seed: seed, takesFirstCommand: true)
     #expect(report.findings.isEmpty, "\(report)")

@@ -36,7 +36,7 @@ struct RewindScreenTests {
         "A rewind goes back to p/switch:",
         "  first runs  p/drain on db1 and db2",
         "  undoes      p/switch on db1 and db2",
-        "  repeats     p/switch on db1 and db2",
+        "  repeats     p/switch, as the new version says",
       ])
   }
 

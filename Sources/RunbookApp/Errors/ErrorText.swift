@@ -118,8 +118,8 @@ package struct ErrorText {
     case .hostReplaced(let host):
       return text(
         "\(host) is another machine now: it has nothing of run \(run), whose steps would count as done there",
-        "give the new machine a new name in the inventory, and add `--without \(Commands.quoted(host))`. "
-          + "If it has what those steps did, add `--override \(Safeguard.replacedHost.rawValue)` instead")
+        "if the old machine is gone, give the new one a new name in the inventory, and add `--without \(Commands.quoted(host))`. "
+          + "If the new one has what those steps did, add `--override \(Safeguard.replacedHost.rawValue)` instead")
     case .hostReturns(let host):
       return text(
         "run \(run) has passed the batch of \(host) without it, and the inventory lists it again",

@@ -24,6 +24,8 @@ package struct Remainder: Codable, Hashable, Sendable {
 
   package var task: TaskID
   package var cause: Cause
+  /// The items that a forgotten task had. Its number may stand for others by now.
+  package var items: [String]?
 
   /// The attempt of the rollback whose output says more.
   package var attempt: AttemptKey? {

@@ -23,9 +23,10 @@ package struct CorrectionLedger: Codable, Sendable {
   package private(set) var toRepeat: Set<TaskID> = []
   /// Whether the run has ever kept a result. Until then no rollback can mix versions.
   private(set) var hasKept: Bool = false
-  /// What edits have changed beside kept results: the steps whose rollback, and the words of `ShellDefinitions`.
-  private(set) var editedRollbacks: Set<StepPath> = []
-  private(set) var editedDefinitions: Set<String> = []
+  /// An edit has replaced a `shell` that kept results had.
+  private(set) var hasEditedShell: Bool = false
+  /// A `MixedRollback` has started since the run last kept anything.
+  private(set) var mayMix: Bool = false
   /// The tasks whose `MixedRollback` has started. A rewind does not forget them.
   package private(set) var mixed: Set<TaskID> = []
 
@@ -44,7 +45,7 @@ package struct CorrectionLedger: Codable, Sendable {
       self.rewind?.adoption = nil
       if let adoption = rewind.adoption { sources = Mark.of(sources: adoption.sources) }
     case .rewindEnded: rewind = nil
-    case .resultsKept: hasKept = true
+    case .resultsKept: (hasKept, mayMix) = (true, false)
     case .taskReopened(let id, _): if !toRepeat.isEmpty { toRepeat.remove(id) }
     case .originalKept(let mark, _): editPassedOver = mark
     case .rollbackStarted(Instance("")): (rewind, pendingAdoption) = (nil, nil)
@@ -63,8 +64,12 @@ package struct CorrectionLedger: Codable, Sendable {
     case .rollbackTaskEnded(let id, .done), .rollbackTaskEnded(let id, .doneByCheck):
       if !rewritten.contains(id) { update(id) }
     case .scopeEntered(let place), .scopeLeftOut(let place), .stepLeftOut(let place),
-      .stepStarted(let place, _), .scopeReopened(let place):
+      .stepStarted(let place, _):
       if !outdatedDecisions.isEmpty { outdatedDecisions.remove(place) }
+    // A `when` is decided again only if the reopening forgets it.
+    case .scopeReopened(let place)
+    where index.node(named: place.path).flatMap({ index[$0].when }) == nil:
+      outdatedDecisions.remove(place)
     default: break
     }
   }
@@ -72,27 +77,36 @@ package struct CorrectionLedger: Codable, Sendable {
   mutating func apply(_ adjustment: Adjustment) {
     switch adjustment {
     case .tasks(.keep, let ids):
+      if outdatedTasks.isEmpty { hasEditedShell = false }
       outdatedTasks.formUnion(ids)
       hasKept = true
     case .tasks(.repeatLater, let ids): toRepeat.formUnion(ids)
     case .tasks(.recheck, let ids): unproven.formUnion(ids)
     case .tasks(.rewrite, let ids): rewritten.formUnion(ids)
-    case .tasks(.mix, let ids): mixed.formUnion(ids)
+    case .tasks(.mix, let ids):
+      mixed.formUnion(ids)
+      mayMix = true
     case .places(.keep, let places): outdatedDecisions.formUnion(places)
     case .places(.forget, let places): outdatedDecisions.subtract(places)
     case .remainder(let ids, let reason):
-      note(ids.map { Remainder(task: $0, cause: .beforeRewind(reason)) })
-    case .edited(let rollbacks, let definitions):
-      editedRollbacks.formUnion(rollbacks)
-      editedDefinitions.formUnion(definitions)
+      remainders += ids.map { Remainder(task: $0, cause: .beforeRewind(reason)) }
     default: break
     }
   }
 
+  mutating func noteShells(of old: Plan, replacedBy new: Plan) {
+    let shells: Set<String> = Set(new.environments.map(\.shell))
+    if !old.environments.allSatisfy({ shells.contains($0.shell) }) { hasEditedShell = true }
+  }
+
   mutating func noteOvertaken(_ ids: [TaskID]) { overtaken.formUnion(ids) }
 
-  private mutating func note(_ left: [Remainder]) {
-    remainders += left.filter { !remainders.contains($0) }
+  /// - Parameter state: the run before it forgot the tasks of its newest remainders.
+  mutating func noteItems(in state: RunState) {
+    for position in remainders.indices where remainders[position].items == nil {
+      remainders[position].items = state.items(at: remainders[position].task.instance)
+    }
+    remainders = remainders.withoutRepeats
   }
 
   /// The task has ended without an action.
@@ -116,28 +130,14 @@ package struct CorrectionLedger: Codable, Sendable {
         || old.rollbackText != new.rollbackText
           && old.action?.source != final.step(path)?.action?.source
     }.map(\.path)
-    var (rollbacks, definitions) = ([StepPath](), [String]())
-    var compared: Set<[Int]> = []
-    for old in state.index.steps where !outdatedTasks.isEmpty {
-      guard let new = next.step(adoption.renamed[old.path] ?? old.path) else { continue }
-      if old.rollbackText != new.rollbackText { rollbacks.append(new.path) }
-      let was = state.plan.environments[old.environment]
-      let now = adoption.plan.environments[new.environment]
-      if compared.insert([old.environment, new.environment]).inserted, was.shell != now.shell {
-        definitions += ShellDefinitions(was).words(editedIn: ShellDefinitions(now))
-      }
-    }
     let changes = state.tasks { steps.contains($0.id.step) && $0.isTouched && !$0.isUndoneWell }
-    return [
-      .tasks(.rewrite, changes.map { renaming($0.id) }),
-      .edited(rollbacks: rollbacks, definitions: definitions.withoutRepeats),
-    ]
+    return [.tasks(.rewrite, changes.map { renaming($0.id) })]
   }
 
   mutating func forget(_ task: TaskState, at site: Target) {
     for key in task.attempts { formerSites[key] = site }
     if !task.attempts.isEmpty { earlierAttempts[task.id, default: 0] += task.attempts.count }
-    note(task.changeLog.remainders.map { Remainder(task: task.id, cause: $0) })
+    remainders += task.changeLog.remainders.map { Remainder(task: task.id, cause: $0) }
     rewritten.remove(task.id)
     unproven.remove(task.id)
     outdatedTasks.remove(task.id)
@@ -151,7 +151,6 @@ package struct CorrectionLedger: Codable, Sendable {
     overtaken = Set(overtaken.map { new($0) })
     toRepeat = Set(toRepeat.map { new($0) })
     mixed = Set(mixed.map { new($0) })
-    editedRollbacks = Set(editedRollbacks.map { new($0) })
     outdatedDecisions = Set(outdatedDecisions.map { Instance(new($0.path), batch: $0.batch) })
     earlierAttempts = Dictionary(earlierAttempts.map { (new($0), $1) }, uniquingKeysWith: +)
   }
@@ -182,6 +181,21 @@ extension CorrectionLedger {
       .filter { !$0.changesHost && $0.askedValue == nil }
       .map { Instance($0.path, batch: state.sharedBatch(of: phase, with: $0.path)) }
       .filter { state.steps[$0] != nil }
+  }
+}
+
+extension RunState {
+  /// The steps that the runbook has before a kept change, and that have acted after it. They have seen its result, as
+  /// a backup sees converted data.
+  package func stepsOvertaking(_ kept: TaskID) -> [StepPath] {
+    guard tasks[kept]?.isTouched == true, let own = lastAction(of: kept)?.id.ordinal else {
+      return []
+    }
+    return tasks { task in
+      task.isTouched && !task.isUndoneWell && lastAction(of: task.id)?.id.ordinal ?? 0 > own
+        && index.step(task.id.step)?.changesHost == true
+        && index.follows(kept.instance, task.id.instance)
+    }.map(\.id.step).withoutRepeats
   }
 }
 

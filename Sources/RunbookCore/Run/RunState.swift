@@ -349,7 +349,9 @@ package struct RunState: Sendable {
   }
 
   private mutating func adjust(_ adjustments: [Adjustment], at time: Timestamp) {
+    let before: RunState? = adjustments.contains(where: \.mayLeaveRemainder) ? self : nil
     for adjustment in adjustments { adjust(adjustment, at: time) }
+    if let before { parts.corrections.noteItems(in: before) }
   }
 
   mutating func adjust(_ adjustment: Adjustment, at time: Timestamp) {
@@ -360,7 +362,7 @@ package struct RunState: Sendable {
     case .places(.forgetGroup, let groups): parts.scopeLedger.forget(groups: groups)
     case .batches(let loop, let batches): parts.scopeLedger.append(batches: batches, to: loop)
     case .waive(let steps): parts.hostLedger.waive(steps)
-    case .places(.keep, _), .remainder, .foreignFiles, .edited: break
+    case .places(.keep, _), .remainder, .foreignFiles: break
     }
     parts.corrections.apply(adjustment)
   }
@@ -545,6 +547,7 @@ package struct RunState: Sendable {
   private mutating func switchPlan(to adoption: Adoption) {
     let before = self
     parts.proposalLedger.adopt(adoption, after: plan, binding)
+    parts.corrections.noteShells(of: before.plan, replacedBy: adoption.plan)
     let new = StepRenaming(names: adoption.renamed)
     if let inventory = adoption.inventory { parts.description?.inventory = inventory }
     parts.description?.provenance = adoption.provenance

@@ -100,7 +100,9 @@ extension OpenDoubt {
   }
 
   private func rollbackWithLostValue(of id: TaskID, _ state: RunState) -> String {
-    if MixedRollback(of: id, in: state) != nil { return "run it anyway" }
+    if MixedRollback(of: id, in: state) != nil {
+      return "run it anyway, and the other rollbacks too"
+    }
     let absent = TaskValues(of: id, in: state).lostOutputs.filter { $0.cause != .changed }
     let own: [String] = state.index.step(id.step)?.outputsInRollback ?? []
     return absent.contains { own.contains($0.name) }

@@ -34,10 +34,14 @@ struct StillChangedText {
 
   private var outdated: [Line] {
     func hasRunAgain(_ id: TaskID) -> Bool { state.tasks[id]?.hasChangedAgain ?? false }
-    return list(
-      changed.outdated.filter { !hasRunAgain($0) },
-      under: "From before the correction, so a fresh run may differ:"
-    ) { _ in nil }
+    let kept = Dictionary(grouping: changed.outdated.filter { !hasRunAgain($0) }, by: \.step)
+    let rows: [(String, String)] = kept.sorted { $0.key < $1.key }.map { step, ids in
+      let late: [StepPath] = state.stepsOvertaking(ids[0])
+      return (
+        step + state.place(ids), late.isEmpty ? "" : "\(Words.list(late)) ran after it, not before"
+      )
+    }
+    return table(rows, under: "From before the correction, so a fresh run may differ:")
       + list(
         changed.outdated.filter(hasRunAgain),
         under: "Ran again after the correction, but the earlier attempt was not undone:"
@@ -51,6 +55,7 @@ struct StillChangedText {
       + kept.map { step, reason in
         var line = Line("    ")
         line.append(step, .strong)
+        if reason.isEmpty { return line }
         line.pad(to: column)
         line.append("  " + reason)
         return line

@@ -406,7 +406,7 @@ package struct PlainLog: Sendable {
   }
 
   private func name(_ scope: Instance) -> String {
-    scope.path.isEmpty ? "the runbook" : scope.path
+    scope.path.isEmpty ? "the runbook" : state.index.displayName(of: scope.path)
   }
 
   private func stamped(_ line: Line, _ time: Timestamp) -> Line {

@@ -214,28 +214,31 @@ struct OpenDoubt {
 
 extension RunState {
   /// First the tasks whose backups are gone; each other task by itself; then, by step, the rollbacks that lack a reason
-  /// to run; and last all the tasks whose files someone else has changed.
+  /// to run or a value; and last all the tasks whose files someone else has changed.
   var openDoubts: [OpenDoubt] {
     let all = doubts.sorted { $0.task.description < $1.task.description }
-    let single = all.filter { !$0.doubt.isOfComparison && $0.doubt != .actionUnfinished }.map {
+    let single = all.filter {
+      !$0.doubt.isOfComparison && ![.actionUnfinished, .valueLost].contains($0.doubt)
+    }.map {
       id, doubt in
       let name = [commandName(of: id)]
       // If the action may still be running, ask the host again instead of starting a second copy.
       let choices: [NextCommand] =
-        doubt == .valueLost
-        ? [.accept(name), .skipRollback(name)]
-          + (TaskValues(of: id, in: self).rollbackLacksOwnOutput ? [] : [.rerun(name)])
-        : [doubt.mayBeRunning ? .resume : .rerun(name), .accept(name)]
-          + (doubt == .undrainsLostHost ? [.skipRollback(name)] : [])
+        [doubt.mayBeRunning ? .resume : .rerun(name), .accept(name)]
+        + (doubt == .undrainsLostHost ? [.skipRollback(name)] : [])
       return OpenDoubt(doubt: doubt, tasks: [id], choices: choices)
     }
-    let unfinished = ReportPage.grouped(
-      all.filter { $0.doubt == .actionUnfinished }.map(\.task), by: \.step
-    ).map { ids in
+    let waiting = all.filter { [.actionUnfinished, .valueLost].contains($0.doubt) }
+    let unfinished = ReportPage.grouped(waiting) { id, doubt in
+      "\(id.step) \(doubt) \(doubt == .valueLost ? TaskValues(of: id, in: self).lostOutputs : [])"
+    }.map { alike in
+      let (ids, doubt) = (alike.map(\.task), alike[0].doubt)
       let names = commandNames(of: ids) { $0.undo != .none }
+      let canRun: Bool =
+        doubt != .valueLost || !TaskValues(of: ids[0], in: self).rollbackLacksOwnOutput
       return OpenDoubt(
-        doubt: .actionUnfinished, tasks: ids,
-        choices: [.skipRollback(names), .rerun(names), .accept(names)])
+        doubt: doubt, tasks: ids,
+        choices: [.skipRollback(names)] + (canRun ? [.rerun(names)] : []) + [.accept(names)])
     }
     func together(_ doubt: Doubt, _ choices: ([TaskID], [String]) -> [NextCommand]) -> [OpenDoubt] {
       let ids: [TaskID] = all.filter { $0.doubt == doubt }.map(\.task)

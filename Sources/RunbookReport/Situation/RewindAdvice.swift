@@ -16,7 +16,7 @@ struct RewindAdvice {
       }
     }
     return rewinds
-      + (isPossible(CorrectionLedger.outdatedPlaces(in: state)) ? [.rewindKept] : [])
+      + (canRedoKept ? [.rewindKept] : [])
       + (refusesCorrectedFile ? [.resumeAdopting] : [])
   }
 
@@ -25,6 +25,14 @@ struct RewindAdvice {
     let kept: [Instance] = CorrectionLedger.outdatedPlaces(in: state)
     return isPossible(kept)
       && kept.contains { state.index.step($0.path) == nil && state.steps[$0]?.failure != nil }
+  }
+
+  /// A rewind would only keep again what has no rollback, and end where the run stands.
+  private var canRedoKept: Bool {
+    let kept: Set<TaskID> = state.corrections.outdatedTasks
+    let isFutile: Bool =
+      !kept.isEmpty && kept.allSatisfy { state.index.step($0.step)?.reasonForNoRollback != nil }
+    return isPossible(CorrectionLedger.outdatedPlaces(in: state)) && !isFutile || needsRewindOfKept
   }
 
   private func isPossible(_ places: [Instance]) -> Bool {

@@ -53,7 +53,16 @@ package struct StillChanged: Sendable {
     mixed = state.corrections.mixed.sorted { rank($0) < rank($1) }
     skipped = state.skippedRollbacks
     irreversible = state.notUndone
-    remainders = Remainder.all(in: state).map { ($0.task, Self.phrase(for: $0, state, evidence)) }
+    remainders = Remainder.all(in: state).map { remainder in
+      let (id, what) = (remainder.task, Self.phrase(for: remainder, state, evidence))
+      guard let items = remainder.items, !items.isEmpty, items != state.items(at: id.instance)
+      else { return (id, what) }
+      let label: String = ItemText.label(items)
+      return (
+        TaskID(id.step, on: id.target),
+        Phrase(english: "for \(label), \(what.english)", french: "pour \(label), \(what.french)")
+      )
+    }
     survivors = state.survivors
   }
 

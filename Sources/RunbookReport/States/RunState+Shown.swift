@@ -249,6 +249,12 @@ extension PlanIndex {
     case .firstOf: return "first of"
     }
   }
+
+  /// The path of a step or phase. A block without a name is known by its first words.
+  package func displayName(of path: String) -> String {
+    guard path.hasSuffix(")"), let node = node(named: path) else { return path }
+    return "`\(shortName(of: node))`"
+  }
 }
 
 extension TaskOutcome {

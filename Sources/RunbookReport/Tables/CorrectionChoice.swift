@@ -34,7 +34,7 @@ package struct CorrectionChoice: Sendable {
   ) -> [CorrectionChoice] {
     let maker = Maker(offer: offer, mark: mark, words: words)
     if offer.isAutomatic {
-      return [maker.keeping(CorrectionOffer.Keeping(rerun: [], accepted: [], mixed: []))]
+      return [maker.keeping(CorrectionOffer.Keeping(rerun: [], accepted: []))]
     }
     let keeping: [CorrectionChoice] = offer.keeping.map { [maker.keeping($0)] } ?? []
     guard let rewinding = offer.rewinding else { return keeping }
@@ -46,7 +46,15 @@ package struct CorrectionChoice: Sendable {
     let thorough = maker.rewinding(rewinding, sparing: [], skipping: [], undoing: failed + stuck)
     let undoesOnlyFailures: Bool =
       rewinding.plan.dropsNoResult && Set(rewinding.plan.undone).isSubset(of: rewinding.failures)
-    if undoesOnlyFailures, !keeping.isEmpty { return keeping + [thorough] }
+    // To skip such a rollback would put a half-changed host back into service, where the run leaves it for good.
+    let hasFailedOnRemovedHost: Bool = rewinding.failures.contains { id in
+      (id.host.map { [$0] } ?? offer.state.batchHosts(of: id) ?? []).contains {
+        offer.keeping?.without.contains($0) == true
+      }
+    }
+    if undoesOnlyFailures || hasFailedOnRemovedHost, !keeping.isEmpty {
+      return keeping + [thorough]
+    }
     let cautious: [CorrectionChoice] =
       (spared + failed + stuck).isEmpty
       ? [] : [maker.rewinding(rewinding, sparing: spared, skipping: failed + stuck, undoing: [])]
@@ -93,6 +101,14 @@ package struct CorrectionChoice: Sendable {
       }
       .map(\.step)
       let failed: [StepPath] = way.failures.map(\.step)
+      let kept: [TaskID] = way.kept + way.plan.irreversible.filter { spared.contains($0.step) }
+      let afterKept: [Instance] = kept.map(\.instance).withoutRepeats
+      let late: [StepPath] = way.plan.undone.filter { !way.dropped.contains($0) }.map(\.instance)
+        .withoutRepeats
+        .filter { place in
+          state.index.step(place.path)?.isUndoneAtEnd != true
+            && afterKept.contains { state.index.follows($0, place) }
+        }.map(\.path).reversed()
       return CorrectionChoice(
         rewinds: true,
         rerun: way.rerun.filter { !spared.contains($0) } + undone.filter(failed.contains),
@@ -101,6 +117,9 @@ package struct CorrectionChoice: Sendable {
         text: sentence(
           words("rewind", "revenir en arrière"),
           keep(way.kept.map(\.step) + spared),
+          clause(
+            late, "replace what ", " left before that by a new result",
+            "remplacer par un nouveau résultat ce qu'avait laissé ", most: 8),
           clause(skipped, "leave what ", " may have changed", "laisser les effets éventuels de "),
           clause(
             undone.filter(failed.contains), "run the rollback of the failed ", "",

@@ -38,7 +38,7 @@ package struct CorrectionText {
     guard let rewinding = offer.rewinding else { return nil }
     let starts = Words.list(
       rewinding.plan.stretch.starts.map {
-        name(of: $0.path) + state.place([TaskID($0.path, batch: $0.batch)])
+        state.index.displayName(of: $0.path) + state.place([TaskID($0.path, batch: $0.batch)])
       })
     guard offer.isAutomatic else {
       return words("A rewind goes back to \(starts):", "Un retour en arrière remonte à \(starts) :")
@@ -75,7 +75,7 @@ package struct CorrectionText {
       ]
         + RollbackCode(of: ids[0], in: state).lines.map { "  " + $0 }
     }
-    let mixed = undone.compactMap { MixedRollback(of: $0, in: state) }.withoutRepeats
+    let mixed = undone.lazy.compactMap { MixedRollback.needingConsent($0, in: state) }.first
     let old = undone.map(\.step).withoutRepeats.filter(rewinding.oldRollbacks.contains).map {
       words(
         "\($0) is undone with its old rollback, not the edited one",
@@ -84,20 +84,28 @@ package struct CorrectionText {
     let all: [(label: String, texts: [String], isWarning: Bool)] = [
       (words("can't undo", "irréversible"), lost + stays, true),
       (words("has failed", "a échoué"), failed, true),
-      (words("asks first", "demande d'abord"), mixed.map(\.text), true),
+      (words("asks first", "demande d'abord"), mixed.map { [$0.text] } ?? [], true),
       (words("old code", "ancien code"), old, true),
       (words("first runs", "exécute d'abord"), names(state.reinstatements(toUndo: undone)), false),
       (words("leaves", "laisse"), names(rewinding.skipped), true),
       (words("undoes", "défait"), names(undone), false),
       (
         words("repeats", "refait"),
-        names(
-          again.filter { !rewinding.spared.contains($0.step) && !rewinding.dropped.contains($0) }),
+        repeats(
+          again.filter { !rewinding.spared.contains($0.step) && !rewinding.dropped.contains($0) },
+          words),
         false
       ),
       (words("keeps", "garde"), names(rewinding.kept), false),
     ]
     return all.filter { !$0.texts.isEmpty }
+  }
+
+  /// An edit may give the steps other hosts and items, or take another way.
+  private func repeats(_ ids: [TaskID], _ words: ReportWords) -> [String] {
+    guard offer.rewindWords.contains("--rewind"), !ids.isEmpty else { return names(ids) }
+    let steps: String = words.list(ids.map(\.step).withoutRepeats, most: 12)
+    return [steps + words(", as the new version says", ", selon la nouvelle version")]
   }
 
   private func repeated(by rewinding: CorrectionOffer.Rewinding) -> [TaskID] {
@@ -118,10 +126,12 @@ package struct CorrectionText {
   /// What keeping would mean for a later rollback.
   package var mixing: [Line] {
     guard let mixed = offer.keeping?.mixed, !mixed.isEmpty else { return [] }
+    let kept: String = Words.list(mixed, most: 8)
     return [
-      Line("If you keep what is finished, a later rollback will need a decision:", .attention)
+      Line(
+        "If you keep \(kept), a later rollback will ask before it mixes the two versions.",
+        .attention)
     ]
-      + mixed.prefix(8).map { Line("  " + $0.text) }
   }
 
   /// One complete command for each choice.
@@ -134,12 +144,6 @@ package struct CorrectionText {
         .ending(
           with: commands.resume(state.runID, options + given + " --yes --seen " + choice.mark))
     }
-  }
-
-  /// A block without a name is known by its first words.
-  private func name(of path: String) -> String {
-    guard path.hasSuffix(")"), let node = state.index.node(named: path) else { return path }
-    return "`\(state.index.shortName(of: node))`"
   }
 
   /// Each step once, with its hosts and items.
