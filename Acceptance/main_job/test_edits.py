@@ -159,6 +159,16 @@ def test_an_approval_does_not_pass_over_a_corrected_file(desk, words):
     assert text(desk, "applied") == "times 100"
 
 
+def test_an_approver_chooses_the_original_once(desk):
+    steps = 'step go { confirm "Migrate?" } step put { run `echo old > applied` no rollback "x" }'
+    write(desk, steps)
+    desk.run(status=75)
+    write(desk, steps.replace("old", "new"))
+    desk.reprise("approve", "work", "go", "--original")
+    desk.reprise("resume")
+    assert text(desk, "applied") == "old"
+
+
 @pytest.mark.parametrize("code, status, applied", [("CODE", 0, "CODE"), ("new", 75, None)])
 def test_a_yes_at_the_terminal_does_not_pass_over_an_edit(desk, code, status, applied):
     steps = (
@@ -394,3 +404,53 @@ def test_steps_that_may_no_longer_run_side_by_side_are_rewound(desk, edited, is_
     write(desk, fill(edited))
     desk.reprise(*choices(desk.reprise("resume", status=75))[0])
     assert (text(desk, "copy"), text(desk, "data")) == ("old", "new")
+
+
+def test_another_answer_is_a_correction(desk):
+    steps = """step age { ask days: int "How old?" }
+    step mark { run `echo "$days" >> marked` rollback `rm marked` }
+    step ready { check `test -e ready` }"""
+    fail_at_the_gate(desk, steps, "--answer", "days=3")
+    desk.reprise(*choices(desk.reprise("resume", "--answer", "days=30", "--yes", status=75))[0])
+    assert text(desk, "marked") == "30"
+
+
+def test_a_step_that_is_redone_after_a_kept_one_is_named_before_and_at_the_end(desk):
+    (desk.runbooks / "price").write_text("1")
+    fail_at_the_gate(desk, CONVERT)
+    screen = desk.reprise("resume", "--input", "notice=Back soon", status=75)
+    assert "replace what banner left before that" in " ".join(screen.split())
+    assert "banner ran after it, not before" in desk.reprise(*choices(screen)[0])
+
+
+def test_a_rewind_is_not_offered_again_for_what_it_would_keep_again(desk):
+    (desk.runbooks / "price").write_text("1")
+    write(desk, CONVERT)
+    desk.run(status=1)
+    first = choices(desk.reprise("resume", "--input", "notice=Back soon", status=75))[0]
+    assert not any("--rewind" in words for words in choices(desk.reprise(*first, status=1)))
+
+
+def test_what_a_wrong_item_has_left_is_not_blamed_on_the_corrected_one(desk):
+    steps = """for table in ["adit"] {
+      step dump { run `touch "$table.csv"; test "$table" = audit` rollback `rm "$table.csv"` } }"""
+    write(desk, steps)
+    desk.run(status=1)
+    write(desk, steps.replace('"adit"', '"audit"'))
+    end = desk.reprise(*choices(desk.reprise("resume", status=75))[0]).split("Still there")[1]
+    assert "[adit]" in end and "[audit]" not in end
+
+
+def test_a_removed_host_whose_change_has_failed_stays_drained(desk):
+    with_local_hosts(desk, "a", "b", "c")
+    write(
+        desk,
+        """hosts web where name != "" rolling web by 1 {
+          step drain on web { run `touch HERE/$host.out` rollback at end `rm HERE/$host.out` }
+          step stop on web { run `true` rollback `true` }
+          step install on web { run `test $host != b` rollback `true` } }""",
+    )
+    desk.run(status=1)
+    with_local_hosts(desk, "a", "c")
+    desk.reprise(*choices(desk.reprise("resume", status=75))[0])
+    assert [file.name for file in desk.runbooks.glob("*.out")] == ["b.out"]
