@@ -281,6 +281,8 @@ package struct RewindTrial {
     }
     // After a rewind, the same questions and doubts come again.
     if command.rewinds { futile.removeAll { !$0.corrects } }
+    // Without a host, a plain resume may get further.
+    if command.has("--without") { futile.removeAll { !$0.has("--without") } }
     report.hasRewound = report.hasRewound || command.rewinds
     for deed in deeds {
       guard let title = deed.title, !stepsSeen.contains(where: { $0 == (title, deed.place.chore) })
