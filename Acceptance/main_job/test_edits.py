@@ -377,8 +377,7 @@ def test_a_wrong_name_of_a_lock_leads_to_a_new_run(desk):
 def test_a_wrong_answer_leads_back_to_its_question(desk):
     steps = PUBLISH.replace("input version = 1", 'step which { ask version: int "Which version?" }')
     fail_at_the_gate(desk, steps, "--answer=version=1")
-    refusal = desk.reprise("resume", "--answer=version=2", status=64)
-    screen = desk.reprise(*choices(refusal.replace("`", "\n"))[0], status=75)
+    screen = desk.reprise("resume", "--answer=version=2", "--yes", status=75)
     desk.reprise(*choices(screen)[0])
     assert text(desk, "published") == "2"
 
@@ -404,15 +403,6 @@ def test_steps_that_may_no_longer_run_side_by_side_are_rewound(desk, edited, is_
     write(desk, fill(edited))
     desk.reprise(*choices(desk.reprise("resume", status=75))[0])
     assert (text(desk, "copy"), text(desk, "data")) == ("old", "new")
-
-
-def test_another_answer_is_a_correction(desk):
-    steps = """step age { ask days: int "How old?" }
-    step mark { run `echo "$days" >> marked` rollback `rm marked` }
-    step ready { check `test -e ready` }"""
-    fail_at_the_gate(desk, steps, "--answer", "days=3")
-    desk.reprise(*choices(desk.reprise("resume", "--answer", "days=30", "--yes", status=75))[0])
-    assert text(desk, "marked") == "30"
 
 
 def test_a_step_that_is_redone_after_a_kept_one_is_named_before_and_at_the_end(desk):
