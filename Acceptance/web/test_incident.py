@@ -1,45 +1,99 @@
-"""A script takes a run through a question, a failure, a doubt and a rollback, behind nginx."""
+"""Afterwards, the commands, the report, the page and the API all tell what has happened."""
+
+import json
+import re
 
 from served import ServedTest
 
+HEALTH = "check `printf '%s\\n' 'disk: OK' 'replication: BROKEN'; test -e well`"
+ROLLOUT = """inventory "hosts.txt" hosts web where name != ""
+rolling web by 1 {
+  step install on web { run `true` rollback `true` }
+  step healthy on web { check `test "$host" != web-2` else "restart $host" } }"""
+DEPLOY = """input pages = 42
+step prepare { run `true` rollback `true` }
+step start { run `test $pages = 7 || { echo "no room for $((pages * 100))" >&2; exit 3; }`
+  rollback anytime `true` }"""
 
-class Incident(ServedTest):
-    def test_from_start_to_rollback(self):
-        self.place.serve_behind_nginx()
-        ada, bob = self.place.invite("ada"), self.place.invite("bob")
-        plan = ada.api("/plans", {"runbook": "incident"})["items"]
-        self.assertEqual((plan[0]["step"], plan[0]["verdict"]), ("prepare", "wouldRun"))
 
-        run = ada.wait(ada.start("incident", ticket="CHG-7 é"), lambda now: now["questions"])
-        path = f"/runs/{run['run']}"
-        self.assertEqual(run["questions"][0]["text"], "Restart the service for CHG-7 é?")
-        bob.decide(run, "answer", task="go", answer="yes", comment="backup is fresh")
+def words(page):
+    return " ".join(re.sub(r"<[^>]*>", " ", page.text).split())
 
-        failed = ada.wait(run, "failed")
-        self.assertIn("port is in use", ada.send("GET", f"/api/v1{path}/output?task=restart").text)
-        ada.decide(failed, "resume")
 
-        run = ada.wait(run, "stopped")
-        self.assertEqual([doubt["task"] for doubt in run["doubts"]], ["migrate"])
-        self.assertIn({"decision": "accept", "task": "migrate"}, run["decisions"])
-        self.assertEqual(bob.decide(failed, "rollback", 409)["error"], "stale")
-        bob.decide(run, "accept", task="migrate")
+class IncidentTests(ServedTest):
+    def fail_at_the_second_of_five_hosts(self):
+        rows = "".join(f"web-{number},local\n" for number in range(1, 6))
+        (self.place.runbooks / "hosts.txt").write_text("name,reprise_connection\n" + rows)
+        self.place.write("job", ROLLOUT)
+        self.place.reprise("run", "job", status=1)
+        return self.place.runs()[0]["run"]
 
-        run = ada.wait(run, "succeeded")
-        self.assertEqual((self.place.runbooks / "migrated").read_text(), "once\n")
-        verdicts = {task["step"]: task["verdict"] for task in ada.items(f"{path}/rollback")}
-        undone = dict.fromkeys(["prepare", "restart", "migrate"], "wouldUndo")
-        self.assertEqual(verdicts, {"announce": "cannotUndo", **undone})
-        ada.decide(run, "rollback")
+    def test_a_failed_check_shows_more_than_its_first_line(self):
+        self.place.write("job", f"step healthy {{ {HEALTH} }}")
+        self.assertIn("replication: BROKEN ", self.place.reprise("run", "job", status=1))
+        (self.place.runbooks / "well").touch()
+        self.place.reprise("resume", "job")
+        for command in (["logs", "job", "healthy"], ["history", "job"], ["report", "job"]):
+            self.assertIn("replication: BROKEN", self.place.reprise(*command).split("test -e")[-1])
 
-        self.assertEqual(ada.wait(run, "rolledBack")["decisions"], [])
+    def test_a_check_stays_out_of_the_streams_of_an_action(self):
+        self.place.write("job", f'step dump {{ run `echo rows` {HEALTH} no rollback "it reads" }}')
+        self.place.reprise("run", "job", status=1)
+        self.assertEqual(self.place.reprise("logs", "job", "dump", warnings=True), "rows\n")
+        self.assertIn("dump ? replication: BROKEN", self.place.reprise("logs", "job"))
+
+    def test_a_correction_keeps_its_cause_and_its_old_value(self):
+        self.place.write("job", DEPLOY)
+        self.place.reprise("run", "job", status=1)
+        self.place.reprise("resume", "job", "--rewind", "--input", "pages=7", "--yes")
+        report = self.place.reprise("report", "job")
+        for text in ("no room for 4200", "❌ start: the action failed with exit status 3", "42 → 7"):
+            self.assertIn(text, report)
+        self.place.serve()
+        ada, run = self.place.invite("ada"), self.place.runs()[0]["run"]
+        change = {"name": "$pages", "before": "42", "after": "7"}
+        for rows in (ada.items(f"/runs/{run}/history"), ada.api(f"/runs/{run}/report")["incident"]):
+            self.assertIn([change], [row.get("changes") for row in rows])
+            self.assertIn(3, [row.get("exitStatus") for row in rows])
+        history = ada.send("GET", f"/run/{run}/history").text
+        link = re.search(r'href="([^"]*attempt=[^"]+)"', history)[1].replace("&amp;", "&")
+        everything = f"/api/v1/runs/{run}/output?task=start&attempt=all"
+        for path in (link, f"/run/{run}/log?step=start", everything):
+            self.assertIn("no room for 4200", ada.send("GET", path).text)
+
+    def test_a_stopped_rollout_names_the_hosts_that_it_has_not_reached(self):
+        run = self.fail_at_the_second_of_five_hosts()
+        progress = "1 of 5 hosts done; 3 not reached: web-3, web-4 and web-5"
+        self.assertIn(progress, self.place.reprise("show", run))
+        self.assertNotIn("✓ install", self.place.reprise("show", run))
+        self.assertIn(progress, self.place.reprise("report", run))
+        self.place.serve()
+        ada = self.place.invite("ada")
+        self.assertIn(progress, words(ada.send("GET", f"/run/{run}")))
         self.assertEqual(
-            [file.name for file in self.place.runbooks.iterdir()], ["incident.runbook"]
+            ada.api(f"/runs/{run}")["rollouts"],
+            [{"of": "hosts", "total": 5, "done": 1, "notReached": ["web-3", "web-4", "web-5"]}],
         )
-        decisions = ada.api(f"{path}/report")["decisions"]
-        self.assertEqual(
-            [(one["decision"], one["by"].split("@")[0]) for one in decisions],
-            [("confirmed", "bob"), ("reopened", "ada"), ("accepted", "bob"), ("rolledBack", "ada")],
-        )
-        for name in ("tasks", "history", "events", "rollback"):
-            self.assertEqual(ada.items(f"{path}/{name}", limit=4), ada.items(f"{path}/{name}"))
+
+    def test_a_failure_that_a_limit_leaves_out_stays_a_failure(self):
+        run = self.fail_at_the_second_of_five_hosts()
+        screen = self.place.reprise("resume", run, "--limit", "web-3", status=75)
+        self.assertIn("restart web-2", screen)
+        tasks = map(json.loads, self.place.reprise("show", run, "--json").splitlines())
+        failed = [(task["step"], task["host"]) for task in tasks if task["state"] == "failed"]
+        self.assertEqual(failed, [("healthy", "web-2")])
+
+    def test_the_id_and_the_link_of_an_archived_run_lead_to_it(self):
+        self.place.write("job", 'step act { run `echo acted` no rollback "harmless" }')
+        self.place.write("other", "step look { check `true` }")
+        self.place.reprise("run", "job")
+        run = self.place.runs()[0]["run"]
+        self.place.reprise("run", "job")
+        self.place.reprise("archive", "--older-than=0s", "--to=attic")
+        self.assertNotIn(run, [kept["run"] for kept in self.place.runs()])
+        self.assertIn("acted", self.place.reprise("logs", run))
+        self.assertIn("attic", self.place.reprise("rollback", run, status=64))
+        self.place.serve()
+        self.assertIn(run, words(self.place.invite("ada").send("GET", f"/run/{run}")))
+        stranger = self.place.invite("bob", "--runbook", "other")
+        self.assertEqual(stranger.send("GET", f"/run/{run}").status, 404)

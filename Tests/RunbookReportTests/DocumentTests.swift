@@ -44,6 +44,7 @@ import Testing
         - **❌ Test 1 (db1, db3)**\u{202f}: la vérification 1 n'est pas remplie
           - contrôle\u{202f}: `leaders`
           - constaté\u{202f}: 0 Leader, 2 Replicas
+          - constaté\u{202f}: and a table
           - à faire\u{202f}: lire le journal sur db1
           - à faire\u{202f}: lire le journal sur db3
         """), "\(report)")

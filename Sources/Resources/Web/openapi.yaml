@@ -229,6 +229,18 @@ paths:
                         note: {type: string}
                         by: {type: string}
                         comment: {type: string}
+                        check: {type: string, description: The check that has failed}
+                        found: {type: array, items: {type: string}, description: The lines of its output that show why}
+                        changes:
+                          type: array
+                          description: What a correction has replaced
+                          items:
+                            type: object
+                            required: [name]
+                            properties:
+                              name: {type: string}
+                              before: {type: string}
+                              after: {type: string}
                   next: {$ref: "#/components/schemas/Next"}
         4XX: *error
         5XX: *error
@@ -809,6 +821,17 @@ components:
               type: array
               description: Tasks whose rollback has applied a correction to changes kept from before it
               items: {$ref: "#/components/schemas/Task"}
+            rollouts:
+              type: array
+              description: Each outermost `rolling` or `for` that has begun and is not finished
+              items:
+                type: object
+                required: [of, total, done, notReached]
+                properties:
+                  of: {type: string, enum: [hosts, items]}
+                  total: {type: integer}
+                  done: {type: integer}
+                  notReached: {type: array, items: {type: string}}
             leftHalfDone:
               type: array
               description: Tasks of a successful run that were skipped or removed after their action had run without success

@@ -8,7 +8,7 @@ extension RunStore {
   /// Best effort: a failure is still reported if its output can't be read.
   @MainActor package func evidence(of state: RunState) async -> RunEvidence {
     var evidence = RunEvidence()
-    let troubled: [TaskState] = state.tasks { $0.hasFailed || $0.isUndoneBadly }
+    let troubled: [TaskState] = state.troubledTasks
     let failed = troubled.filter(\.hasFailed)
       .sorted { ($0.endOrder ?? 0) < ($1.endOrder ?? 0) }
     for task in failed.prefix(32) {
@@ -31,6 +31,18 @@ extension RunStore {
       evidence.lineCounts[id] = try? await countLines(of: key, state.runID)
     }
     return evidence
+  }
+
+  /// Many hosts may fail alike, so only the first few of each step, attempt number and status are read.
+  @MainActor fileprivate func lastLinesOfFailedAttempts(_ state: RunState) async -> [AttemptKey: [String]] {
+    var (counts, tails): ([String: Int], [AttemptKey: [String]]) = ([:], [:])
+    for attempt in state.attempts.values where tails.count < 200 {
+      guard let end = attempt.end, let status = end.status, status != 0, !end.isUnchanged else { continue }
+      let kind: String = "\(attempt.task.step) \(attempt.attempt.number) \(status)"
+      counts[kind, default: 0] += 1
+      if counts[kind, default: 0] <= 8 { tails[attempt.id] = (try? await lastLines(of: attempt.id, state))?.unlessEmpty }
+    }
+    return tails
   }
 
   /// For a file action that an `apply` follows. Its file is unchanged only if every attempt was refused.
@@ -122,9 +134,11 @@ extension RunStore {
       // Events appended after the verification are left to the next report.
       let proven = Array(facts.prefix(events))
       for fact in proven { state.apply(fact) }
+      var found: RunEvidence = await evidence(of: state)
+      found.failedAttempts = await lastLinesOfFailedAttempts(state)
       return RunDocument(
-        state, facts: proven, chainHead: head.hexadecimal, isInterrupted: run.state == .interrupted,
-        evidence: await evidence(of: state))
+        state, facts: proven, began: (source.plan, source.binding), chainHead: head.hexadecimal,
+        isInterrupted: run.state == .interrupted, evidence: found)
     }
   }
 }

@@ -11,14 +11,16 @@ extension RunStore {
     throw .other("no free run id")
   }
 
-  /// Like `find`, but the id of an archived run is never taken for the beginning of a longer one.
+  /// Like `find`, but the id of an archived run says where that is, and is never taken for the beginning of a longer one.
   package func findToChange(_ name: String?) async throws -> RunSummary {
-    let run = try await find(name)
-    guard let name, run.id != name, run.id.hasPrefix(name),
+    guard let name, try await summary(ifAny: name) == nil,
       let directory = try await archiveDirectory(of: name)
-    else { return run }
+    else { return try await find(name) }
+    let other: RunSummary? = try? await find(name)
+    if let other, !other.id.hasPrefix(name) { return other }
     throw CommandError.usage(
       "run \(name) has been archived in \(directory)",
-      help: "if you mean run \(run.id), give its whole id")
+      help: other.map { "if you mean run \($0.id), give its whole id" }
+        ?? "add --state with that directory")
   }
 }

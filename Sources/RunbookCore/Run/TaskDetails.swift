@@ -24,6 +24,7 @@ enum TaskDetails: Codable, Hashable, Sendable {
     var ruling: Ruling?
     var rechecks: Int = 0
     var uncheckedRollback: String?
+    var earlierFailure: EarlierFailure?
 
     static let unset: Fields = .init()
   }
@@ -123,6 +124,11 @@ extension TaskState {
   var answerDeadline: Timestamp? {
     get { details.read { $0.answerDeadline } }
     set { if newValue != answerDeadline { details.change { $0.answerDeadline = newValue } } }
+  }
+
+  var earlierFailure: EarlierFailure? {
+    get { details.read { $0.earlierFailure } }
+    set { if newValue != earlierFailure { details.change { $0.earlierFailure = newValue } } }
   }
 
   var ruling: Ruling? {

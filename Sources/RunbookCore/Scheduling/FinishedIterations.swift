@@ -10,11 +10,16 @@ struct FinishedIterations {
   /// Whether the innermost iteration around the place has finished; false outside loops.
   mutating func contain(_ place: Instance) -> Bool {
     guard let loop = pass.state.loops(around: place).last else { return false }
-    let iteration = Instance(loop.name, batch: place.batch)
+    return hasFinished(Instance(loop.name, batch: place.batch))
+  }
+
+  mutating func hasFinished(_ iteration: Instance) -> Bool {
+    guard let loop = pass.state.index.node(named: iteration.path).map({ pass.state.index[$0] })
+    else { return false }
     if let isFinished = known[iteration] { return isFinished }
     var blocks = BlockScheduler()
     let isFinished = loop.children.allSatisfy {
-      blocks.run($0, batch: place.batch, mayStart: false, goesOn: false, &pass) == .ended
+      blocks.run($0, batch: iteration.batch, mayStart: false, goesOn: false, &pass) == .ended
     }
     known[iteration] = isFinished
     return isFinished

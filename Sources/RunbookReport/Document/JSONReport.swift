@@ -28,6 +28,8 @@ package enum JSONReport {
         ("undoneAcrossVersions", changed.mixed.map(\.description).unlessEmpty),
         ("leftHalfDone", changed.dropped.map(\.description).unlessEmpty),
         ("partlyUndone", changed.remainders.map(\.task.description).withoutRepeats.unlessEmpty),
+        ("incident", document.incident(words).entries.unlessEmpty),
+        ("notReached", document.rollouts.flatMap(\.notReached).unlessEmpty),
         ("result", document.situation.result))
     }
     return text + "\n"

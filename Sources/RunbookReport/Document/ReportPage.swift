@@ -70,6 +70,9 @@ struct ReportPage {
     let changed = document.situation.stillChanged
     let pending = changed.remaining(in: document.state, words) + changed.pending(in: document.state, words)
     add(words.stillChanged, .items(pending.map { item($0.label, $0.text) }))
+    let unfinished = document.rollouts.map { item(document.state.index.displayName(of: $0.loop).filter { $0 != "`" }, $0.text(words, most: 30)) }
+    add(words("Not finished", "Inachevé"), .items(unfinished))
+    add(words("What happened", "Ce qui s'est passé"), .items(story))
     add(words("Results", "Constats"), .items(results))
     add("Tests", .table(["", "test", words("hosts", "hôtes"), words("found", "constaté")], tests))
     add(
@@ -156,6 +159,25 @@ struct ReportPage {
     return items
   }
 
+  /// Empty for a run that has simply failed, since its failure has a section of its own.
+  private var story: [ReportBlock.Item] {
+    let entries: [Incident.Entry] = document.incident(words).entries
+    let isPlain: Bool =
+      document.owners == 1 && document.outcome == .failed && entries.count(where: \.isFailure) <= document.failures.count
+      && !entries.contains { $0.first.kind == .rollback }
+    if isPlain { return [] }
+    let most: Int = 300
+    let items: [ReportBlock.Item] = entries.prefix(most).map { entry in
+      var item = item(timeOfDay(entry.first.time), entry.text(words))
+      let host: String = entry.rows.count > 1 ? entry.output?.host.map { " (\($0))" } ?? "" : ""
+      let output = (entry.output?.lines ?? []).map { (label: words("output", "sortie") + host, text: $0) }
+      item.details = (entry.first.details(words) + output).map { ReportBlock.Item(name: $0.label, value: $0.text, isCode: true) }
+      return item
+    }
+    let rest: String = words("\(entries.count - most) more entries", "\(entries.count - most) autres entrées")
+    return items + (entries.count > most ? [item(rest, Commands().history(document.description.id))] : [])
+  }
+
   private func leftBehind(_ host: HostLeftBehind) -> ReportBlock.Item {
     var item = item("⊘ " + host.name, words("by ", "par ") + host.by)
     item.details = host.facts(in: document.state, words).map { self.item($0.label, $0.text) }
@@ -170,7 +192,10 @@ struct ReportPage {
         ReportBlock.Item(name: words("check", "contrôle"), value: row.asked, isCode: true))
     }
     if let found = words.found(row) {
-      item.details.append(self.item(words("found", "constaté"), found))
+      item.details += ([found] + row.alsoFound).map { self.item(words("found", "constaté"), $0) }
+    }
+    for line in row.actions.first?.tail ?? [] {
+      item.details.append(ReportBlock.Item(name: words("output", "sortie"), value: line, isCode: true))
     }
     for remedy in row.advice(in: document.state) {
       item.details.append(self.item(words("to do", "à faire"), remedy))

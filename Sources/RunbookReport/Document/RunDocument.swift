@@ -160,12 +160,24 @@ package struct RunDocument: Sendable {
   /// Hash of the last event, where the caller knows it.
   package var chainHead: String?
   package var events: Int
+  package let rollouts: [Rollout]
+  /// Empty if nothing has gone wrong, so that such a run is not read twice.
+  private let troubledFacts: [Fact]
+  private let began: (plan: Plan, binding: Binding)?
+  private let failedAttempts: [AttemptKey: [String]]
+
+  func incident(_ words: ReportWords) -> Incident {
+    var history = HistoryRows(words.language, plan: troubledFacts.isEmpty ? nil : began?.plan, binding: began?.binding)
+    for fact in troubledFacts { history.take(fact) }
+    return Incident(history.rows, tails: failedAttempts)
+  }
 
   /// Who began it, and where.
   var by: String { "\(description.operator)@\(description.machine)" }
 
+  /// - Parameter began: what the run has started with, which a correction is compared with.
   package init(
-    _ state: RunState, facts: [Fact], chainHead: String? = nil, isInterrupted: Bool = false,
+    _ state: RunState, facts: [Fact], began: (plan: Plan, binding: Binding)? = nil, chainHead: String? = nil, isInterrupted: Bool = false,
     evidence: RunEvidence? = nil
   ) {
     description =
@@ -173,6 +185,11 @@ package struct RunDocument: Sendable {
       ?? RunDescription(id: "", runbook: state.plan.name, title: nil, operator: "", machine: "")
     self.state = state
     self.isInterrupted = isInterrupted
+    rollouts = Rollout.all(in: state)
+    troubledFacts = facts.contains { Incident.isTrouble($0.event) } ? facts : []
+    let isCorrected: Bool = troubledFacts.contains { if case .adopted = $0.event { true } else { false } }
+    self.began = began ?? (isCorrected ? nil : (state.plan, state.binding))
+    failedAttempts = evidence?.failedAttempts ?? [:]
     situation = RunSituation(asJournaled: state, isInterrupted: isInterrupted, evidence: evidence)
     failures = situation.failureRows(state)
     documentation = state.plan.documentation
@@ -227,7 +244,7 @@ package struct RunDocument: Sendable {
       }
       for host in known.hosts {
         let id = TaskID(step.path, on: host, batch: instance.batch)
-        guard let task = state.tasks[id] else { continue }
+        guard let task = state.tasks[id].map(state.withPostponedFailure) else { continue }
         rows.append(
           row(id, step, task, outcome == nil && state.asks(task) ? .waiting : rowState(task), state)
         )

@@ -3,6 +3,7 @@ import RunbookCore
 /// The lines that describe a check: what was asked, what was found, what to do.
 struct CheckText {
   let state: RunState
+  let commands: Commands
 
   func lines(_ check: Check, _ answer: ProbeAnswer?, of task: TaskState) -> [Line] {
     guard let step = state.index.step(task.id.step) else { return [] }
@@ -11,8 +12,16 @@ struct CheckText {
     var lines = Detail.check.lines(question, remark: check.origin.place) + call.answerLines
     if let answer {
       let isFromErrors: Bool = Self.hasFailedToSay(check, answer) && answer.text.isEmpty && !answer.errorText.isEmpty
-      let text: String = (isFromErrors ? "on standard error: " : "") + found(answer, step, call)
-      lines += Detail.found.lines(text, remark: "(" + remarks(check, answer, task) + ")")
+      let errors: [UInt8] = call.asked == nil ? answer.errorText : Array(call.others.joined(separator: "\n").utf8)
+      let excerpt = CheckExcerpt([answer.text, errors])
+      let found: [String] = step.keepsNothing == true ? ["not kept (`keep nothing`)"] : excerpt.lines.unlessEmpty ?? ["no output"]
+      let remark: String = "(" + remarks(check, answer, task) + ")"
+      let text: String = (isFromErrors ? "on standard error: " : "") + found[0]
+      lines +=
+        found.count == 1
+        ? Detail.found.lines(text, remark: remark)
+        : Detail.found.lines([text] + found.dropFirst().dropLast()) + Detail.continued.lines(found[found.count - 1], remark: remark)
+      if excerpt.isCut { lines.append(Detail.log.line(commands.logs(state.runID, state.commandName(of: task.id)))) }
     }
     if answer == nil, let values = values(in: check, step, task.id) {
       lines.append(Detail.found.line(values))
@@ -79,16 +88,6 @@ struct CheckText {
       }
     }
     return values.isEmpty ? nil : values.joined(separator: ", ")
-  }
-
-  private func found(_ answer: ProbeAnswer, _ step: Step, _ call: NamedCall) -> String {
-    if step.keepsNothing ?? false { return "not kept (`keep nothing`)" }
-    let errors = call.asked == nil ? answer.errorText : Array(call.others.joined(separator: "\n").utf8)
-    for bytes in [answer.text, errors] {
-      let (line, hasMore) = Printable.firstLine(bytes)
-      if !line.isEmpty { return Printable.head(of: line, width: 300) + (hasMore ? " …" : "") }
-    }
-    return "no output"
   }
 
   /// `exit status 0, 0.1s, asked 3 times in 10s`

@@ -414,7 +414,7 @@ package struct ClosingText {
       lines.append(line)
       for answer in answers
       where answer.stage == .check && answer.answer != .holds && answer.index < step.checks.count {
-        lines += CheckText(state: state).lines(step.checks[answer.index], answer, of: task)
+        lines += CheckText(state: state, commands: commands).lines(step.checks[answer.index], answer, of: task)
       }
     }
     return lines

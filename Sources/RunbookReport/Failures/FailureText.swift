@@ -114,7 +114,7 @@ package struct FailureText {
     switch failure.cause {
     case .require, .unlessCannotTell, .check:
       if let check = failure.check {
-        lines += CheckText(state: state).lines(check, failure.answer, of: failure.task)
+        lines += CheckText(state: state, commands: commands).lines(check, failure.answer, of: failure.task)
       } else if let remedy = failure.remedy {
         lines += CheckText.lines(remedy: remedy)
       }

@@ -69,7 +69,7 @@ struct StillChangedText {
     let unfinished =
       changed.temporary.allSatisfy(state.isUndone) ? "the rollback" : "the enclosing block"
     let why = isClosed ? "the run was closed first" : "\(unfinished) has not finished"
-    return list(changed.temporary, under: "Not undone yet, as \(why):") { $0.rollbackCodes.first }
+    return inOwnWords(changed.temporary, under: "Not undone yet, as \(why):")
       + list(
         changed.unapplied,
         under: "Files changed, but not applied yet"
@@ -81,10 +81,15 @@ struct StillChangedText {
   /// that an operator has accepted, whose `apply` may not have run.
   var afterSuccess: [Line] {
     let ids = changed.unapplied.filter { state.tasks[$0]?.hasSucceeded == true }
-    return list(changed.temporary, under: "Still in effect, as their block was skipped:") {
-      $0.rollbackCodes.first
-    }
+    return inOwnWords(changed.temporary, under: "Still in effect, as their block was skipped:")
       + list(ids, under: "Accepted as done, but perhaps not applied:") { $0.apply }
+  }
+
+  /// Each step with its title, which says what is in effect. The code of its rollback would say the opposite.
+  private func inOwnWords(_ ids: [TaskID], under head: String) -> [Line] {
+    let steps = Dictionary(grouping: ids, by: \.step).sorted { $0.key < $1.key }
+    return table(
+      steps.map { ($0 + state.place($1), state.index.step($0)?.title ?? "") }, under: head)
   }
 
   /// Tasks by their steps, each with its code.

@@ -201,7 +201,8 @@ package struct Notices: Sendable {
   private func failure(_ situation: RunSituation) -> String {
     guard let row = situation.failureRows(state).first else { return "" }
     let (what, why) = ReportWords(.en).headline(row)
-    return ": \(what): \(why)"
+    let advice: String? = row.remedies.first.map { Printable.head(of: $0.replacing("\n", with: " "), width: 300) }
+    return ": \(what): \(why)" + (advice.map { " · To do: " + $0 } ?? "")
   }
 
   /// `Docker runs (db-1)`

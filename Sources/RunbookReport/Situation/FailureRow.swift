@@ -16,6 +16,8 @@ package struct FailureRow: Sendable {
   package var asked: String = ""
   /// The first line that the check printed; empty if there is none.
   package var found: String = ""
+  /// The further lines that show why it has failed.
+  package var alsoFound: [String] = []
   /// The check's exit status, if one ran.
   package var status: Int?
   /// What the runbook says to do; it may name the host.
@@ -56,6 +58,7 @@ extension FailureRow {
       isRollback: failed.isRollback, asked: failed.check?.text ?? "",
       found: printed.map { Printable.firstLine($0).text }.first { !$0.isEmpty } ?? "",
       status: failed.answer?.status, remedies: failed.remedy.map { [$0] } ?? [])
+    alsoFound = Array((failed.answer.map { CheckExcerpt($0).lines } ?? []).dropFirst())
     if failed.isWritten {
       explanation = Phrase(
         english: failed.reason, french: "le fichier est écrit, mais son `apply` a échoué")
@@ -67,7 +70,7 @@ extension FailureRow {
   fileprivate func merge(into rows: inout [FailureRow]) {
     let like = rows.firstIndex {
       $0.failure == failure && $0.isRollback == isRollback && $0.found == found
-        && $0.status == status
+        && $0.alsoFound == alsoFound && $0.status == status
     }
     guard let like else { return rows.append(self) }
     rows[like].hosts += hosts.filter { !rows[like].hosts.contains($0) }

@@ -8,6 +8,8 @@ package struct RunEvidence: Sendable {
   package var undoTails: [TaskID: [String]] = [:]
   /// The last lines of the rollbacks that have reported something left behind.
   package var admissions: [AttemptKey: [String]] = [:]
+  /// The last lines of attempts that have failed, whatever has happened since. Only a report reads these.
+  package var failedAttempts: [AttemptKey: [String]] = [:]
   /// How many lines the actions in doubt have printed.
   package var lineCounts: [TaskID: Int] = [:]
   /// How far the failed file actions with an `apply` got, where that is known.

@@ -34,8 +34,7 @@ package struct TaskFailure: Sendable {
 
   /// A task counts even after it was rolled back, and after an adoption has removed its step.
   static func all(in state: RunState, _ evidence: RunEvidence, hasResult: Bool) -> [TaskFailure] {
-    let failed = Dictionary(
-      grouping: state.tasks { $0.hasFailed || $0.isUndoneBadly }, by: \.id.step)
+    let failed = Dictionary(grouping: state.troubledTasks, by: \.id.step)
     if failed.isEmpty { return [] }
     // The failure that a rewind is correcting would only hide what stops the rewind.
     let stretch = state.corrections.stretch(in: state.index)

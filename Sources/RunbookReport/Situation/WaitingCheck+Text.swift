@@ -57,6 +57,7 @@ struct WaitingText {
     line.append(" " + (first.isRollback ? "the rollback of " : "") + name, .strong)
     line.append(" is waiting, for up to \(left)")
     if first.isInconclusive { line.append(": the check is inconclusive", .attention) }
-    return [line] + CheckText(state: state).lines(first.check, first.answer, of: first.task)
+    return [line]
+      + CheckText(state: state, commands: commands).lines(first.check, first.answer, of: first.task)
   }
 }

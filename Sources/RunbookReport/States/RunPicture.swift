@@ -36,6 +36,8 @@ package struct RunPicture {
   let state: RunState
   let excerpt: RunExcerpt
   package private(set) var nodes: [NodePicture]
+  /// The steps of the loops that a stopped run has not taken to their last batch or item.
+  private var unfinished: Set<StepPath> = []
 
   package init(_ state: RunState) { self.init(state, RunExcerpt(state)) }
 
@@ -56,6 +58,9 @@ package struct RunPicture {
     }
     let empty = NodePicture(state: .toCome, start: nil, end: nil, steps: [:], tasks: [])
     nodes = Array(repeating: empty, count: state.index.nodes.count)
+    for rollout in state.isDriven ? [] : Rollout.all(in: state) where !rollout.notReached.isEmpty {
+      unfinished.formUnion(state.index.node(named: rollout.loop).map(state.index.paths) ?? [])
+    }
     // Children come after their parents: from the end, every child is known before its parent.
     for node in state.index.nodes.reversed() {
       if case .step(let step) = node.kind {
@@ -77,6 +82,7 @@ package struct RunPicture {
       let toCome: [ShownState] =
         state.hostsToCome(step, in: excerpt.iterations) > 0 ? [.toCome] : []
       shown = combined(tasks.map { state.shown($0) } + toCome)
+      if [.done, .satisfied].contains(shown), unfinished.contains(step.path) { shown = .toCome }
     }
     return NodePicture(
       state: shown, start: tasks.compactMap(\.startedAt).min(),

@@ -15,7 +15,7 @@ extension RunState {
     if standsReady(task) { return .leftOut }
     if asks(task) { return .waiting }
     switch task.phase {
-    case .toCome: return .toCome
+    case .toCome: return withPostponedFailure(task).hasFailed ? .failed : .toCome
     case .inFlight, .pausing, .polling: return atWork
     case .inDoubt: return .inDoubt
     case .ended(.done), .ended(.doneByCheck), .ended(.accepted), .ended(.partlyUndone):

@@ -17,6 +17,9 @@ package struct HistoryRecord: JSONRecord {
   private let comment: String?
   private let items: [String]?
   private let isUnchanged: Bool?
+  private let check: String?
+  private let found: [String]?
+  private let changes: [HistoryRow.Change]?
 
   package init(_ row: HistoryRow, run: String) {
     (self.run, time, kind) = (run, row.time.rfc3339, row.kind.rawValue)
@@ -25,5 +28,6 @@ package struct HistoryRecord: JSONRecord {
     (durationMilliseconds, attempt, exitStatus) = (row.duration, row.attempt, row.status)
     (note, by, comment) = (row.note.isEmpty ? nil : row.note, row.by, row.comment)
     (items, isUnchanged) = (row.items.unlessEmpty, row.isUnchanged ? true : nil)
+    (check, found, changes) = (row.check, row.found.unlessEmpty, row.changes.unlessEmpty)
   }
 }

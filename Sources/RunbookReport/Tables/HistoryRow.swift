@@ -30,6 +30,14 @@ package struct HistoryRow: Hashable, Sendable {
   package var by: String?
   /// The operator's comment on a decision.
   package var comment: String?
+  /// Of an attempt that has failed or is in doubt, whose output a reader may want.
+  package var key: AttemptKey?
+  /// The check that has failed, and the lines of its output that show why.
+  package var check: String?
+  package var found: [String] = []
+  package var changes: [Change] = []
+  /// It only says that one command has gone on in a second process, after its rewind.
+  var isHandover: Bool = false
 
   init(_ time: Timestamp, _ kind: Kind, note: String = "", by: String? = nil) {
     self.time = time
@@ -60,18 +68,21 @@ package struct HistoryRows {
   private var keys: [AttemptKey: TaskID] = [:]
   private var answered: Set<TaskID> = []
   private var loops: JournaledItems = .init()
+  private var versions: JournaledVersions
   /// The hosts of the steps that started or moved after a lasting output changed; nil until one has.
   private var currentHosts: [Instance: Set<Target>]?
 
   private var isDriven: Bool = true
+  private var hasRewound: Bool = false
   /// The steps of `rollback` blocks. The run passes them on its way forward, and nothing happens then.
   private var undoers: Set<StepPath> = []
 
   private let words: ReportWords
 
   /// - Parameter plan: the one that the run started with. A history is still worth showing if that can't be read.
-  package init(_ language: ReportWords.Language = .en, plan: Plan? = nil) {
+  package init(_ language: ReportWords.Language = .en, plan: Plan? = nil, binding: Binding? = nil) {
     words = ReportWords(language)
+    versions = JournaledVersions(plan: plan, binding: binding)
     if let plan { noteUndoers(of: plan) }
   }
 
@@ -111,9 +122,12 @@ package struct HistoryRows {
         words("resumed (process \(process))", "reprise (processus \(process))")
           + self.only(only ?? []),
         by: name)
+      rows[rows.count - 1].isHandover = hasRewound
+      hasRewound = false
     case .ownerLeft(let reason):
-      isDriven = false
+      (isDriven, hasRewound) = (false, reason == .rewound)
       add(time, .event, words.stopped(reason))
+      rows[rows.count - 1].isHandover = hasRewound
     case .runEnded(let outcome, let hosts):
       isDriven = false
       add(time, .event, words.ended(outcome) + words.without(hosts))
@@ -163,10 +177,18 @@ package struct HistoryRows {
       if let id = keys[key] { flights[id]?.skipped[reason, default: 0] += length }
     case .retryScheduled(let id, _, let failure):
       close(id, .failed, at: time, why(failure, id) + words("; retried", " ; nouvel essai"))
-    case .taskEnded(let id, let outcome): close(id, outcome, at: time)
+      explain(failure, of: id)
+    case .taskEnded(let id, let outcome):
+      close(id, outcome, at: time)
+      if case .failed(let failure) = outcome { explain(failure, of: id) }
     case .rollbackTaskEnded(let id, let outcome):
       close(
         id, outcome.isGood ? .rolledBack : .failed, at: time, note(outcome, id), kind: .rollback)
+      if case .failed(let failure) = outcome { explain(failure, of: id) }
+    case .fileFixed(let step, let path, let digest, let batch):
+      guard let change = versions.upload(by: step, batch: batch, of: path, digest) else { break }
+      add(time, Instance(step), nil, words("uploads other content than before", "envoie un autre contenu qu'avant"))
+      rows[rows.count - 1].changes = [change]
     case .doubtRaised(let id, let doubt): raise(id, doubt, at: time)
     case .rechecked(let id, let end, let answers):
       if case .checkFailed(let check) = end.verdict {
@@ -270,6 +292,7 @@ package struct HistoryRows {
         time, .decision,
         words("edited runbook adopted", "la procédure modifiée est adoptée"),
         by: adoption.by)
+      rows[rows.count - 1].changes = versions.adopt(adoption)
     case .hostUnlocked(let host, let problem):
       guard let problem else { break }
       add(
@@ -278,7 +301,7 @@ package struct HistoryRows {
           "its locks could not be released: \(problem)",
           "ses verrous n'ont pas pu être rendus : \(problem)"))
     case .locksTaken, .hostLocked, .hostLockRefused, .hostGreeted, .scopeEntered,
-      .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .outputReceived, .outputSet,
+      .groupResolved, .batchesFixed, .itemsFixed, .outputReceived, .outputSet,
       .outputHeld,
       .outputLost, .outputUnreadable, .secretsSealed, .conditionReopened:
       break
@@ -333,6 +356,13 @@ package struct HistoryRows {
       // The time at which an operator accepted the task says nothing about the action's duration.
       rows[rows.count - 1].duration = nil
     }
+  }
+
+  /// Adds the failed check to the row that has just been closed.
+  private mutating func explain(_ failure: Failure, of id: TaskID) {
+    let last: Int = rows.count - 1
+    rows[last].check = versions.check(failure, of: id.step, isRollback: rows[last].kind == .rollback)
+    rows[last].found = failure.answer(among: failedFlights[id]?.answers ?? []).map { CheckExcerpt($0).lines } ?? []
   }
 
   private mutating func abandon(_ host: String, by person: String, at time: Timestamp) {
@@ -431,6 +461,7 @@ package struct HistoryRows {
           + words(Words.skipped(length, reason), "sortie non conservée : \(size)")
       }
       row.attempt = flight.attempt.number
+      if state == .failed || state == .inDoubt { row.key = flight.attempt.key }
       row.status = flight.end?.status
       row.isUnchanged = state == .done && flight.end?.isUnchanged == true
       if state != .running, state != .unwatched {

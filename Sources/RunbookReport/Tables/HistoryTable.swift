@@ -38,6 +38,12 @@ package struct HistoryTable {
       }
       lastTime = row.time
       lines.append(layout(Self.cells(row, clock)))
+      if row.found.isEmpty, row.changes.isEmpty { continue }
+      for (label, text) in row.details(ReportWords(.en)) {
+        var detail: Line = Line("  \(label)  ", .quiet)
+        detail.append(text)
+        lines.append(layout([Line(), detail]))
+      }
     }
     return lines
   }
@@ -87,8 +93,7 @@ package struct HistoryTable {
     if let by = row.by { note.append((row.note.isEmpty ? "by " : ", by ") + by, .strong) }
     if let comment = row.comment { note.append(": " + Printable.text(comment)) }
     let batch = row.batch.isEmpty ? "" : "#" + row.batch.map(String.init).joined(separator: ".")
-    let items = row.items.isEmpty ? "" : " " + ItemText.label(row.items)
-    let step = Line((row.step ?? "") + batch + items)
+    let step = Line((row.step ?? "") + batch + row.itemSuffix)
     // Decisions and run events have no state, so their note starts in the first free column.
     if row.state == nil, row.duration == nil, row.attempt == nil, row.status == nil {
       let place = row.host.map { [step, Line($0)] } ?? (row.step == nil ? [] : [step])

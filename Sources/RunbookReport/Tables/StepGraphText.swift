@@ -4,11 +4,13 @@ import RunbookCore
 package struct StepGraphText {
   private let picture: RunPicture
   private let now: Timestamp
+  private let rollouts: [Rollout]
   private var state: RunState { picture.state }
 
   package init(_ state: RunState, now: Timestamp) {
     picture = RunPicture(state)
     self.now = now
+    rollouts = Rollout.all(in: state)
   }
 
   package var lines: [Line] { children(of: state.index.root, indent: 0) }
@@ -36,6 +38,9 @@ package struct StepGraphText {
     line.append(own.state.glyph)
     line.append(" " + state.index.shortName(of: id), .strong)
     if let title = state.index[id].title { line.append("  " + title, .quiet) }
+    if let rollout = rollouts.first(where: { $0.loop == state.index[id].name }) {
+      line.append("  " + rollout.text(ReportWords(.en), most: 3), .attention)
+    }
     // Don't list the steps of a scope that was left out.
     return own.state == .leftOut ? [line] : [line] + children(of: id, indent: indent + 2)
   }

@@ -37,8 +37,8 @@ package struct TaskRecord: JSONRecord {
     self.state = (shown == .unwatched ? .running : isUnchanged == nil ? shown : .done).rawValue
     attempts = task.map(state.attemptCount)
     durationMilliseconds = task.flatMap { state.length(of: $0, now: now) }
-    if case .failed(let reason)? = task?.outcome {
-      failure = FailureWords.of(reason, task?.lastAnswers ?? [])
+    if let task = task.map(state.withPostponedFailure), case .failed(let reason)? = task.outcome {
+      failure = FailureWords.of(reason, task.lastAnswers)
     }
   }
 }

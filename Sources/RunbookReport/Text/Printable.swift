@@ -58,12 +58,19 @@ package enum Printable {
 
   /// The first non-blank line, and whether there are more.
   package static func firstLine(_ bytes: [UInt8]) -> (text: String, hasMore: Bool) {
-    let lines = ColouredText.plain(String(decoding: bytes, as: UTF8.self))
+    let lines: [Substring] = filledLines(bytes)
+    return (line(lines.first ?? ""), lines.count > 1)
+  }
+
+  /// All lines that say something, each like `firstLine`.
+  static func lines(_ bytes: [UInt8]) -> [String] { filledLines(bytes).map { line($0) } }
+
+  private static func filledLines(_ bytes: [UInt8]) -> [Substring] {
+    ColouredText.plain(String(decoding: bytes, as: UTF8.self))
       .split(whereSeparator: \.isNewline)
       .filter { !$0.allSatisfy(\.isWhitespace) }
       // Where a machine's own name is not in its /etc/hosts, sudo says so before anything else.
       .filter { !$0.hasPrefix("sudo: unable to resolve host") }
-    return (line(lines.first ?? ""), lines.count > 1)
   }
 
   /// Columns that a terminal needs.

@@ -43,7 +43,8 @@ import RunbookSystem
 
   private func history(_ visit: Visit) async throws -> Response {
     let (paging, run) = try (Paging(visit), visit.parameter("run"))
-    var rows = HistoryRows(plan: try? await runs.store.source(of: run).plan)
+    let source = try? await runs.store.source(of: run)
+    var rows = HistoryRows(plan: source?.plan, binding: source?.binding)
     try await runs.store.forEachFact(of: run) { rows.take($0.fact) }
     return try paging.page(of: rows.all) { HistoryRecord($0, run: run) }
   }

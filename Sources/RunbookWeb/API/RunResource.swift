@@ -41,6 +41,11 @@ struct RunResource: Encodable {
       leftHalfDone: situation.stillChanged.dropped.map(\.description),
       fromBeforeCorrection: situation.stillChanged.outdated.map(\.description),
       undoneAcrossVersions: situation.stillChanged.mixed.map(\.description),
+      rollouts: Rollout.all(in: state).map {
+        Progress(
+          of: $0.isOfHosts ? "hosts" : "items", total: $0.total, done: $0.done,
+          notReached: $0.notReached)
+      },
       decisions: situation.decisions.filter(reader.mayMake).map { Decision($0, state) },
       leftBehind: situation.leftBehind.map(LeftBehind.init),
       skippedByLimit: situation.skippedByLimit, notSelected: situation.notSelected,
@@ -71,11 +76,19 @@ struct RunResource: Encodable {
     let leftHalfDone: [String]
     let fromBeforeCorrection: [String]
     let undoneAcrossVersions: [String]
+    let rollouts: [Progress]
     let decisions: [Decision]
     let leftBehind: [LeftBehind]
     let skippedByLimit: [String]
     let notSelected: [String]
     let result: StatedResult?
+  }
+
+  private struct Progress: Encodable {
+    let of: String
+    let total: Int
+    let done: Int
+    let notReached: [String]
   }
 
   private struct Proposed: Encodable {

@@ -18,10 +18,25 @@ struct RunAccess: RouterMiddleware {
     if let run = try await runs.store.summary(ifAny: name), context.guest.sees(run) {
       return try await next(request, context)
     }
+    if let response = try await archived(name, for: context, request) { return response }
     guard redirects, !request.changesSomething, let run = try await latest(name, for: context.guest)
     else { throw JournalError.noSuchRun(name, suggestions: []) }
     let path: [String] = ["run", run.id] + context.path.dropFirst(2)
     return .redirect(to: Markup.address(path, query: context.query))
+  }
+
+  /// The link of an archived run shows its report.
+  @MainActor private func archived(_ id: String, for visit: Visit, _ request: Request) async throws
+    -> Response?
+  {
+    guard let run = try? await ArchivedRun(id, of: runs.store), visit.guest.sees(run.summary) else {
+      return nil
+    }
+    guard redirects, !request.changesSomething else {
+      throw HTTPError(.notFound, message: "Run \(id) has been archived. Its page shows its report.")
+    }
+    return RunRoutes.page(
+      of: try await run.store.document(of: run.summary, state: run.directory), visit.words)
   }
 
   @MainActor private func latest(_ name: String, for guest: Invitations.Guest) async throws

@@ -18,10 +18,13 @@ enum HistoryPage {
         (row.by.map { words("by ", "par ") + view.person($0) } ?? "")
         + (row.comment.map { words.colon + " " + $0 } ?? "")
       let undoing = row.kind == .rollback ? words("rollback", "retour arrière") : ""
+      let details: [Markup] = row.details(words).map {
+        "<br><span class=\"quiet\">\($0.label)</span> <samp>\($0.text)</samp>"
+      }
       return """
         \(heading)<tr class="\(row.kind.rawValue)"><td class="time">\(clock.time(row.time))</td>\
         <td>\(row.state.map { Markup.sign($0, words) }) \(step(of: row, state))</td><td>\(row.host ?? "")</td>\
-        <td>\([undoing, row.note, by].filter { !$0.isEmpty }.joined(separator: ", "))</td>\
+        <td>\([undoing, row.note, by].filter { !$0.isEmpty }.joined(separator: ", "))\(details)</td>\
         <td class="time">\(row.duration.map(DurationText.of) ?? "")</td></tr>
         """
     }
@@ -44,11 +47,13 @@ enum HistoryPage {
   private static func step(of row: HistoryRow, _ state: RunState) -> Markup {
     guard let path = row.step else { return "" }
     let id = TaskID(path, on: row.host.map(Target.host) ?? .local, batch: row.batch)
-    let name = path + state.itemSuffix([id])
-    guard state.index.step(path) != nil, state.tasks[id]?.attempts.isEmpty == false else {
-      return "\(name)"
-    }
-    let address = Markup.address("run", state.runID, "output", query: [("task", id.description)])
+    let name = path + row.itemSuffix
+    // A failed attempt keeps its page, also if a rewind has dropped its task.
+    let attempt: AttemptState? = row.key.flatMap { state.attempts[$0] }
+    guard attempt != nil || state.tasks[id]?.attempts.isEmpty == false else { return "\(name)" }
+    let address = Markup.address(
+      "run", state.runID, "output",
+      query: [("task", (attempt?.task ?? id).description), ("attempt", attempt?.id ?? "")])
     return "<a href=\"\(address)\">\(name)</a>"
   }
 }

@@ -73,9 +73,10 @@ struct OutputPage {
 
   var body: Markup {
     let id = place.task
-    guard let task = state.tasks[id], let step = state.index.step(id.step) else { return "" }
+    guard let step = state.index.step(id.step) ?? state.removedSteps.last(where: { $0.path == id.step }) else { return "" }
+    let task: TaskState? = state.tasks[id]
     let stepPage = Markup.address("run", place.run, "step", query: [("step", id.step)])
-    let attempts = task.attempts.compactMap { key in state.attempts[key].map { (key, $0) } }
+    let attempts = state.allAttempts(of: id).map { ($0.id, $0) }
     let choices = attempts.flatMap { key, attempt in
       OutputStream.allCases.compactMap { stream -> Markup? in
         let size = attempt[stream].kept
@@ -92,8 +93,8 @@ struct OutputPage {
           """
       }
     }
-    let shown = state.shown(task)
-    let checks = RunDocument.checks(of: task, step).map { check -> Markup in
+    let shown: ShownState = task.map { state.shown($0) } ?? .toCome
+    let checks = (task.map { RunDocument.checks(of: $0, step) } ?? []).map { check -> Markup in
       let sign = check.answer == .holds ? ShownState.done : .failed
       let found = check.found.isEmpty ? words.found(check) : check.found
       let printed: Markup = found.isEmpty ? "" : "<pre>\(ColouredText(found).markup)</pre>"

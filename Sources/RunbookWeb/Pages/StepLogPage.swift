@@ -14,12 +14,12 @@ struct StepLogPage {
     (self.step, self.view) = (step, view)
     let (state, words) = (view.state, view.words)
     let byState = Dictionary(grouping: view.picture(of: step.path)?.tasks ?? []) { state.shown($0) }
-    let tasks = ShownState.byUrgency.flatMap { byState[$0] ?? [] }.filter { !$0.attempts.isEmpty }
+    let tasks = ShownState.byUrgency.flatMap { byState[$0] ?? [] }
+    let attempts = Dictionary(
+      grouping: state.attempts.values.filter { $0.task.step == step.path }, by: \.task)
     let all = tasks.flatMap { task in
-      task.attempts.flatMap { key in
-        OutputStream.allCases.compactMap { stream in
-          state.attempts[key].map { (task: task, key: key, stream: stream, end: $0[stream]) }
-        }
+      (attempts[task.id] ?? []).flatMap { attempt in
+        OutputStream.allCases.map { (task: task, key: attempt.id, stream: $0, end: attempt[$0]) }
       }
     }.filter { $0.end.kept > 0 }
     let streams = all.prefix(Limits.stepLogStreams)
@@ -33,7 +33,7 @@ struct StepLogPage {
       var bytes: [UInt8] = []
       for case .bytes(let piece, _) in try await reading.value { bytes += piece }
       let attempt =
-        task.attempts.count > 1
+        attempts[task.id]?.count ?? 0 > 1
         ? state.attempts[key].map { " · " + words.name(of: $0.attempt) } : nil
       let name = state.hostName(task.id) + (attempt ?? "")
       let place = OutputPage.Place(run: view.run, task: task.id, key: key, stream: stream)

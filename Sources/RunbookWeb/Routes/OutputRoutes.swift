@@ -46,7 +46,7 @@ import RunbookReport
   private func downloadAll(_ query: [String: String], in state: RunState) throws -> Response {
     let task = try select(query.filter { $0.key != "attempt" }, in: state).place.task
     let streams = query["stream"].map { [$0] } ?? OutputStream.allCases.map(\.rawValue)
-    let all = try (state.tasks[task]?.attempts ?? []).flatMap { key in
+    let all = try state.allAttempts(of: task).map(\.id).flatMap { key in
       try streams.map {
         try select(query.merging(["attempt": key, "stream": $0]) { $1 }, in: state)
       }
@@ -69,21 +69,34 @@ import RunbookReport
   private func select(_ query: [String: String], in state: RunState, prefersAction: Bool = false)
     throws -> PrintedOutput
   {
-    guard let task = state.tasks.values.first(where: { $0.id.description == query["task"] }) else {
-      throw HTTPError(.notFound, message: "The run has no such task.")
+    let wanted: TaskName = TaskName(query["task"] ?? "")
+    func isWanted(_ id: TaskID) -> Bool {
+      id.step == wanted.step && id.description == query["task"]
     }
+    guard
+      let id = state.tasks.keys.first(where: isWanted)
+        ?? state.attempts.values.first(where: { isWanted($0.task) })?.task
+    else { throw HTTPError(.notFound, message: "The run has no such task.") }
+    let (task, attempts) = (state.tasks[id], state.allAttempts(of: id))
     // After a rollback that went well, the reader wants to know what was undone, and why.
     let action =
-      prefersAction && task.isUndoneWell ? state.lastForwardAttempt(of: task)?.attempt.key : nil
-    guard let key = query["attempt"] ?? action ?? task.attempts.last, task.attempts.contains(key),
-      let attempt = state.attempts[key]
+      prefersAction && task?.isUndoneWell == true ? task.flatMap(state.lastForwardAttempt)?.id : nil
+    guard let key = query["attempt"] ?? action ?? attempts.last?.id,
+      let attempt = attempts.first(where: { $0.id == key })
     else { throw HTTPError(.notFound, message: "This task has not started yet.") }
+    let hasFailed: Bool =
+      key == task?.attempts.last ? task?.hasFailed == true : attempt.end?.status ?? 0 != 0
     let usual: OutputStream =
-      attempt.error.kept > 0 && (task.hasFailed || attempt.output.kept == 0) ? .error : .output
+      attempt.error.kept > 0 && (hasFailed || attempt.output.kept == 0) ? .error : .output
     guard let stream = query["stream"].map(OutputStream.init(rawValue:)) ?? usual else {
       throw HTTPError(.badRequest, message: "`stream` must be output or error.")
     }
-    let place = OutputPage.Place(run: state.runID, task: task.id, key: key, stream: stream)
+    let place = OutputPage.Place(run: state.runID, task: id, key: key, stream: stream)
     return PrintedOutput(store: runs.store, place: place, attempt: attempt)
   }
+}
+
+extension RunState {
+  /// In order, with those from before a rewind, which the task itself has forgotten.
+  func allAttempts(of id: TaskID) -> [AttemptState] { attempts.values.filter { $0.task == id } }
 }

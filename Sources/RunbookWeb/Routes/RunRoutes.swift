@@ -63,8 +63,8 @@ import RunbookSystem
 
   private func history(_ visit: Visit) async throws -> Response {
     let run = try await runs.facts(of: visit.parameter("run"))
-    let plan = try? await runs.store.source(of: run.summary.id).plan
-    var rows = HistoryRows(visit.language, plan: plan)
+    let source = try? await runs.store.source(of: run.summary.id)
+    var rows = HistoryRows(visit.language, plan: source?.plan, binding: source?.binding)
     try await runs.store.forEachFact(of: run.summary.id) { rows.take($0.fact) }
     if run.summary.state == .interrupted { rows.interrupt() }
     let body = HistoryPage.body(rows.all, run.view(for: visit))
@@ -73,9 +73,13 @@ import RunbookSystem
 
   private func report(_ visit: Visit) async throws -> Response {
     let summary = try await runs.store.summary(of: visit.parameter("run"))
-    let document = try await runs.store.document(of: summary, state: location.shownState)
-    return .html(HTMLReport.render(document, visit.words, time: SessionReporter.local))
-      .with(.contentSecurityPolicy, Self.documentPolicy)
+    return Self.page(
+      of: try await runs.store.document(of: summary, state: location.shownState), visit.words)
+  }
+
+  static func page(of report: RunDocument, _ words: ReportWords) -> Response {
+    .html(HTMLReport.render(report, words, time: SessionReporter.local))
+      .with(.contentSecurityPolicy, documentPolicy)
   }
 
   private func graph(_ visit: Visit) async throws -> Response {

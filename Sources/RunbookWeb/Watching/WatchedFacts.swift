@@ -109,7 +109,7 @@ import RunbookSystem
     (summary, fileOverride) = (now, override)
     await readBlackout()
     try await readLastLines(printed)
-    let failed = state.tasks.values.filter { $0.hasFailed || $0.isUndoneBadly }
+    let failed = state.troubledTasks
     let tasks = failed + state.doubts.compactMap { state.tasks[$0.task] }
     let troubled = Dictionary(tasks.map { ($0.id, $0.attempts.count) }) { $1 }
     if troubled != self.troubled {

@@ -28,8 +28,7 @@ struct HistoryCommand: Command {
   private static let partRows: Int = 1000
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.location.openStore()
-    let summary = try await store.find(run)
+    let (store, summary) = try await common.location.openToRead(run)
     if step != nil || host != nil { try checkFilter(try await store.state(of: summary.id)) }
     if events {
       try await writeEvents(of: summary.id, store)
@@ -106,7 +105,7 @@ struct HistoryCommand: Command {
       head = []
     }
     // In parts, so that a pager shows the first screen before the rest is read.
-    var fold: HistoryRows = HistoryRows(plan: source?.plan)
+    var fold: HistoryRows = HistoryRows(plan: source?.plan, binding: source?.binding)
     var written: Int = 0
     try await store.forEachFact(of: summary.id, while: { Output.standard.isOpen }) {
       fold.take($0.fact)

@@ -8,7 +8,7 @@ import RunbookSystem
 /// `reprise logs RUN [STEP[@HOST]]`
 struct LogsCommand: Command {
   static let configuration = CommandConfiguration(
-    commandName: "logs", abstract: "Show the output of a run's actions.",
+    commandName: "logs", abstract: "Show the output of a run's actions and failed checks.",
     discussion: """
       reprise logs 7f3c                    everything, each line with its task
       reprise logs 7f3c install@db-1       one task: its standard output and standard error byte \
@@ -28,8 +28,7 @@ struct LogsCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.location.openStore()
-    let summary = try await store.find(run)
+    let (store, summary) = try await common.location.openToRead(run)
     let state = try await store.state(of: summary.id)
     var writer: any LogWriter
     // `--adopt` may have renamed steps: match both the name at the time of the output and the current one.
@@ -60,15 +59,20 @@ struct LogsCommand: Command {
       writer = PrefixedLog(style: common.style)
     }
     if json { writer = JSONLog(run: summary.id) }
-    try await write(summary.id, store, isWanted, to: &writer)
+    // A program that reads one action's streams gets nothing else in them.
+    let isRaw: Bool = writer is TaskLog && state.tasks.keys.filter(isWanted).allSatisfy { state.index.step($0.step)?.action != nil }
+    let checks: CheckLog? =
+      json || isRaw && !Terminal.isTerminal(.error) ? nil : CheckLog(to: isRaw ? .error : .standard, style: isRaw ? common.errorStyle : common.style)
+    try await write(summary.id, store, isWanted, to: &writer, checks)
     writer.end()
     return writer.isIncomplete ? .failed : .done
   }
 
   @MainActor private func write(
     _ run: String, _ store: any RunStore, _ isWanted: @Sendable (TaskID) -> Bool,
-    to writer: inout any LogWriter
+    to writer: inout any LogWriter, _ checks: CheckLog?
   ) async throws(JournalError) {
+    var checks: CheckLog? = checks
     var tasks: [AttemptKey: (id: TaskID, attempt: Attempt)] = [:]
     func source(_ key: AttemptKey, _ stream: OutputStream) -> LogSource? {
       tasks[key].map { LogSource(task: $0.id, attempt: $0.attempt, stream: stream) }
@@ -102,6 +106,10 @@ struct LogsCommand: Command {
           guard let source = source(key, stream), isWanted(source.task) else { continue }
           isSilent = false
           gaps.add(length, reason, key, stream) { writer.skip($0, $1, of: source) }
+        case .probeAnswered(let key, let answer, _):
+          if let id = tasks[key]?.id, isWanted(id), checks?.write([answer], of: id) == true { isSilent = false }
+        case .polled(let id, _, let answers), .rechecked(let id, _, let answers):
+          if isWanted(id), checks?.write(answers, of: id) == true { isSilent = false }
         case .exchangeEnded(let key, _, _):
           for source in OutputStream.allCases.compactMap({ source(key, $0) }) {
             gaps.close(key, source.stream) { writer.skip($0, $1, of: source) }
@@ -114,7 +122,7 @@ struct LogsCommand: Command {
         guard isDriven else {
           if isSilent {
             Output.error.write(
-              "No action of \(task.map(Printable.text) ?? "run \(run)") has printed anything. What checks print is not kept.\n")
+              "No action or failed check of \(task.map(Printable.text) ?? "run \(run)") has printed anything.\n")
           }
           return gaps.closeAll { key, stream, length, reason in
             if let source = source(key, stream) { writer.skip(length, reason, of: source) }

@@ -43,8 +43,7 @@ struct ReportCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.location.openStore()
-    let summary = try await store.find(run)
+    let (store, summary) = try await common.location.openToRead(run)
     if let head, try await store.event(hash: head.hash)?.run != summary.id {
       throw JournalError.damaged(
         path: common.location.shownState,

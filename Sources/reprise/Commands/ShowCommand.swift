@@ -20,8 +20,7 @@ struct ShowCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws -> ExitStatus {
-    let store = try await common.location.openStore()
-    let summary = try await store.find(run)
+    let (store, summary) = try await common.location.openToRead(run)
     LargePages.prepare(forEvents: summary.eventCount)
     var state = try await store.state(of: summary.id)
     // The owner died before it could record that it left.

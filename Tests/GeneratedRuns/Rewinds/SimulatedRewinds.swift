@@ -15,7 +15,7 @@ struct SimulatedRewinds: RewindVenue {
   private var payloadEditedAt = Timestamp(milliseconds: 0)
   /// The file compiled with these inputs. One correction takes several commands.
   private var edit: (inputs: [String: String], adoption: Adoption, mark: String)?
-  private var simulation: Simulation
+  private(set) var simulation: Simulation
   private let commands = Commands()
 
   init(_ runbook: RewindRunbook, seed: UInt64) throws {

@@ -89,6 +89,7 @@ struct TaskLedger: Codable, Sendable {
       $0.endOrder = order
       $0.endedAt = time
       $0.wasCancelled = wasCancelled
+      $0.earlierFailure = nil
     }
   }
 

@@ -16,7 +16,7 @@ extension TaskState {
       changedSecrets = []
       earlierOutputs = [:]
       ignoresLostOutputs = false
-      outputFailure = nil
+      (outputFailure, earlierFailure) = (nil, nil)
       lastAnswers = []
       pollCount = 0
       if startedAt == nil { startedAt = time }
@@ -248,6 +248,9 @@ extension TaskState {
     if isTouched, isProven, changeLog.lastSuccess == nil { changeLog.lastSuccess = endOrder }
     if isProven, isTouched { changeLog.provenAttempts = attempts.count }
     if hasSucceeded { attemptsBeforeRerun = attempts.count }
+    if case .failed(let cause)? = outcome, undo == .none {
+      earlierFailure = EarlierFailure(cause: cause, answers: lastAnswers)
+    }
     phase = .toCome
     undo = .none
     (attemptsInSeries, rechecks, uncheckedRollback) = (0, 0, nil)

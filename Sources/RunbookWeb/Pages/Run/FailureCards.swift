@@ -55,7 +55,8 @@ struct FailureCards {
       items.append((words("Check", "Contrôle"), "<code>\(row.asked)</code>"))
     }
     if let found = words.found(row) {
-      items.append((words("Found", "Constaté"), "<samp>\(String(found.prefix(300)))</samp>"))
+      let more: [Markup] = row.alsoFound.map { "<br><samp>\($0)</samp>" }
+      items.append((words("Found", "Constaté"), "<samp>\(String(found.prefix(300)))</samp>\(more)"))
     }
     var lines = row.remedies.prefix(6).map { remedy -> Markup in "<p>\(remedy)</p>" }
     if case let rest = row.remedies.count - 6, rest > 0 {

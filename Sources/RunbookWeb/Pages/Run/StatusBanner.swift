@@ -66,7 +66,9 @@ struct StatusBanner {
     let text =
       view.state.outcome == .succeeded
       ? words.count(done, "step") + words(" done", "") : "\(done) \(words("of", "sur")) \(needed)"
-    return "<div class=\"progress\"><svg aria-hidden=\"true\">\(bars)</svg><p>\(text)</p></div>"
+    let rollouts: String = Rollout.all(in: view.state).map { " · " + $0.text(words) }.joined()
+    return
+      "<div class=\"progress\"><svg aria-hidden=\"true\">\(bars)</svg><p>\(text + rollouts)</p></div>"
   }
 
   private var owner: String? {
