@@ -4,7 +4,8 @@ import RunbookCore
 ///
 /// Programs often print a value in encoded form. So the redactor masks matches in several readings of the
 /// bytes: raw, escaped (JSON, `printf %q`), URL-encoded, base64 and hexadecimal, with or without line breaks.
-/// A value with quotes is also known in its quoted forms.
+/// A value with quotes is also known in its quoted forms. Where output has been quoted more than once, quotes and
+/// backslashes do not count at all.
 /// Each line of a multi-line value also counts as a secret. Views hide colour codes, which `grep --color` may put in the middle
 /// of a secret, so all readings are also made without them.
 package struct Redactor: Sendable {
@@ -13,6 +14,10 @@ package struct Redactor: Sendable {
   /// The base64 characters that depend only on the value, for each of the three alignments.
   private var base64 = PatternMatcher()
   private var hexadecimal = PatternMatcher()
+  /// The values that quoting may change, as `Reading.unquoted` reads them.
+  private var unquoted = PatternMatcher()
+  private var mayBeEscaped: Bool = false
+  private var hasQuotes: Bool = false
   private var values: Set<[UInt8]> = []
 
   static let mask = UInt8(ascii: "*")
@@ -33,11 +38,13 @@ package struct Redactor: Sendable {
     for value in new where value.count >= Limits.leastSecretBytes && values.insert(value).inserted {
       let lines = Self.lines(of: value).filter { $0 != value }
       for form in ([value] + lines).flatMap(Self.quotings) { plain.add(form) }
+      for form in [value] + lines where !form.allSatisfy(isLetterOrDigit) { addUnquoted(form) }
       // Also encode the trimmed form of a one-line value: `echo $token` drops the surrounding whitespace.
       for form in [value] + (value.dropLast().contains(10) ? [] : lines) { addEncoded(form) }
     }
     if values.count == before { return }
     plain.link()
+    unquoted.link()
     base64.link()
     hexadecimal.link()
   }
@@ -57,6 +64,27 @@ package struct Redactor: Sendable {
   private static let quotes: [(sign: UInt8, spelling: String)] = [
     (0x27, #"'\''"#), (0x27, #"'"'"'"#), (0x27, "''"), (0x22, "\"\""),
   ]
+
+  private mutating func addUnquoted(_ value: [UInt8]) {
+    let rest: [UInt8] = Reading(value).unquoted(isFinal: true).bytes
+    guard rest.count >= Limits.leastSecretBytes else { return }
+    unquoted.add(rest)
+    mayBeEscaped = true
+    if value.contains(where: isQuote) { hasQuotes = true }
+  }
+
+  /// Quoting a second time escapes a backslash, or puts a quote or a backslash after a quote.
+  private func mayBeQuotedTwice(_ bytes: [UInt8]) -> Bool {
+    guard mayBeEscaped else { return false }
+    let backslash: UInt8 = UInt8(ascii: "\\")
+    var previous: UInt8 = 0
+    for byte in bytes {
+      if byte == backslash && previous == backslash { return true }
+      if hasQuotes, isQuote(previous), isQuote(byte) || byte == backslash { return true }
+      previous = byte
+    }
+    return false
+  }
 
   private mutating func addEncoded(_ value: [UInt8]) {
     for alignment in 0..<3 {
@@ -98,7 +126,10 @@ package struct Redactor: Sendable {
           for position in start..<reading.ends[index] { result[position] = Self.mask }
         }
         if found.isInner[index], reading.starts[index - 1] < start {
-          for position in reading.starts[index - 1]..<start { divides[position + 1] = true }
+          for position in reading.starts[index - 1]..<start {
+            divides[position + 1] = true
+            if reading.masksGaps { result[position] = Self.mask }
+          }
         }
         for position in (start + 1)..<max(start + 1, reading.ends[index]) {
           divides[position] = true
@@ -174,6 +205,7 @@ package struct Redactor: Sendable {
       let text = Reading(escaped: bytes, isFinal: isFinal)
       all += [(text, plain), (text.base64, base64)]
     }
+    if mayBeQuotedTwice(bytes) { all.append((raw.unquoted(isFinal: isFinal), unquoted)) }
     let hasPlus = bytes.contains(UInt8(ascii: "+"))
     if hasPlus || bytes.contains(UInt8(ascii: "%")) {
       all.append((Reading(url: bytes, isFinal: isFinal, plusIsBlank: false), plain))
@@ -193,6 +225,8 @@ private struct Reading {
   /// The last line is too short to be wrapped encoded text that continues on the next line. Without this
   /// test, a line such as `step 17` would often be held back until the program prints more.
   private(set) var endsShortLine = false
+  /// The bytes that it drops inside a match may be part of the secret.
+  private(set) var masksGaps: Bool = false
 
   /// The raw bytes, without decoding.
   init(_ raw: [UInt8]) {
@@ -233,6 +267,20 @@ private struct Reading {
       default: byte
       }
     }
+  }
+
+  /// Decodes each escape however many backslashes it has, and drops all quotes and backslashes.
+  func unquoted(isFinal: Bool) -> Reading {
+    let backslash: UInt8 = UInt8(ascii: "\\")
+    var previous: UInt8 = 0
+    let single: Reading = mapped(separators: []) { byte in
+      defer { previous = byte }
+      return byte == backslash && previous == backslash ? nil : byte
+    }
+    var result: Reading = Reading(escaped: single.bytes, isFinal: isFinal).placed(in: single)
+      .mapped(separators: []) { isQuote($0) || $0 == backslash ? nil : $0 }
+    result.masksGaps = true
+    return result
   }
 
   /// - Parameter separators: bytes that may appear between the encoded characters of one line.
@@ -337,8 +385,19 @@ private struct Reading {
     case UInt8(ascii: "b"): return .text([8], length: 2)
     case UInt8(ascii: "f"): return .text([12], length: 2)
     case UInt8(ascii: "u"): return unicode(raw)
+    // Without a UTF-8 locale, bash writes `\303\251` for `é`. Python writes `\xc3\xa9`.
+    case UInt8(ascii: "0")...UInt8(ascii: "3"): return byte(raw.dropFirst().prefix(3), of: 3, radix: 8)
+    case UInt8(ascii: "x"): return byte(raw.dropFirst(2).prefix(2), of: 2, radix: 16)
     default: return isLetterOrDigit(kind) ? .none : .text([kind], length: 2)
     }
+  }
+
+  /// Decodes the digits of an escape that is four bytes long.
+  private static func byte(_ digits: ArraySlice<UInt8>, of count: Int, radix: Int) -> Escape {
+    guard digits.allSatisfy(isLetterOrDigit),
+      let value = UInt8("0" + String(decoding: digits, as: UTF8.self), radix: radix)
+    else { return .none }
+    return digits.count == count ? .text([value], length: 4) : .unfinished
   }
 
   /// Decodes `\u` with four digits, or a surrogate pair of two such escapes.
@@ -374,6 +433,8 @@ private struct Reading {
     return number
   }
 }
+
+private func isQuote(_ byte: UInt8) -> Bool { byte == 0x22 || byte == 0x27 }
 
 private func isLetterOrDigit(_ byte: UInt8) -> Bool {
   (48...57).contains(byte) || (65...90).contains(byte) || (97...122).contains(byte)
