@@ -46,23 +46,41 @@ struct FlatTOML {
   }
 
   private mutating func scalar() throws(Refusal) -> JSON {
-    if let quoted = take(/'''.*?'''(?!')/) {
-      return .string(String(quoted.dropFirst(3).dropLast(3)))
+    if let quoted = take(/(?s)'''.*?'''(?!')/) { return .string(String(Self.lines(in: quoted))) }
+    if let quoted = take(/(?s)"""(?:[^\\]|\\.)*?"""(?!")/) {
+      // A backslash at the end of a line takes the whitespace after it.
+      let text: Substring = Self.lines(in: quoted).replacing(/\\[ \t]*\n[ \t\n]*|\\.|["\n]/) {
+        found in
+        found.0 == "\""
+          ? "\\\"" : found.0 == "\n" ? "\\n" : found.0.contains("\n") ? "" : String(found.0)
+      }
+      return try Self.unescaped("\"" + String(text) + "\"")
+    }
+    if rest.hasPrefix("'''") || rest.hasPrefix("\"\"\"") {
+      throw Refusal(reason: "lacks its three closing quotes")
     }
     if let quoted = take(/'[^'\n]*+'/) { return .string(String(quoted.dropFirst().dropLast())) }
-    if let quoted = take(/"(?:[^"\\\n]|\\.)*+"/) {
-      // TOML has the escapes of JSON.
-      guard let text = try? JSONReader.parse(Array(quoted.replacing("\t", with: "\\t").utf8)) else {
-        throw Refusal(reason: "has an unknown escape; single quotes keep a backslash")
-      }
-      return text
-    }
+    if let quoted = take(/"(?:[^"\\\n]|\\.)*+"/) { return try Self.unescaped(String(quoted)) }
     // A number or a date keeps its spelling, so that the version 1.10 does not become 1.1.
     if let word = take(/(?i:true|false)|[-+]?[0-9][-+:.\w]*+(?: [0-9]{2}:[-+:.\w]++)?/) {
       return .string(String(word))
     }
     if rest.first == "[" || rest.first == "{" { throw Refusal(reason: "is nested") }
     throw Refusal(reason: "has no value, or is a text that needs plain quotes on one line")
+  }
+
+  /// The text between triple quotes, without a line break right after the first.
+  private static func lines(in quoted: Substring) -> Substring {
+    let text: Substring = quoted.dropFirst(3).dropLast(3)
+    return text.first == "\n" ? text.dropFirst() : text
+  }
+
+  /// TOML has the escapes of JSON.
+  private static func unescaped(_ quoted: String) throws(Refusal) -> JSON {
+    guard let text = try? JSONReader.parse(Array(quoted.replacing("\t", with: "\\t").utf8)) else {
+      throw Refusal(reason: "has an unknown escape; single quotes keep a backslash")
+    }
+    return text
   }
 
   /// Also skips spaces and empty lines. Returns whether anything is left.
