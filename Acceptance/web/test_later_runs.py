@@ -71,7 +71,23 @@ class LaterRuns(ServedTest):
         self.assertRegex(self.place.reprise("resume", old, status=75), rf"(?s){new}.*/archive")
         self.assertEqual(self.current(), "2")
         (self.place.directory / "archive").rename(self.place.directory / "moved")
-        self.assertIn("/archive", self.place.reprise("resume", old, warnings=True))
+        self.assertIn("/archive", self.place.reprise("resume", old, status=75))
+        self.assertEqual(self.current(), "2")
+        self.place.reprise("resume", old, "--override=later-runs")
+        self.assertEqual(self.current(), "1")
+
+    def test_an_archive_that_cannot_be_read_stops_a_rollback(self):
+        self.place.write("work", "input v: int " + SWITCH)
+        self.place.reprise("run", "work", "--input=v=2")
+        self.place.write("other", "step s { check `true` }")
+        for _ in range(2):
+            self.place.reprise("run", "other")
+        self.place.reprise("archive", "--older-than=0", "--to=archive")
+        (self.place.directory / "archive").rename(self.place.directory / "moved")
+        self.assertIn("/archive", self.place.reprise("rollback", "work", status=75))
+        self.assertEqual(self.current(), "2")
+        self.place.reprise("rollback", "work", "--override=later-runs")
+        self.assertFalse((self.place.runbooks / "current").exists())
 
     def test_an_older_run_that_has_acted_since_counts(self):
         question = 'lock "release" yielding step go { confirm "Go?" }'

@@ -11,8 +11,10 @@ package protocol ArchiveSource: Sendable {
   /// The archive to which the run with this id was moved, if any.
   func archiveDirectory(of run: String) async throws(JournalError) -> String?
 
-  /// The archives that have received a run with an event at or after this time, newest first.
-  func archiveDirectories(activeSince time: Timestamp) async throws(JournalError) -> [String]
+  /// The archives that have received a run with an event at or after this time, newest first. Those of version 2 are
+  /// not dated, and always listed.
+  func archiveDirectories(activeSince time: Timestamp) async throws(JournalError)
+    -> [(directory: String, isDated: Bool)]
 
   /// Without the free space in a file.
   func usedBytes() async throws(JournalError) -> Int

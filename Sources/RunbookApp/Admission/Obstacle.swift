@@ -56,7 +56,7 @@ package enum Obstacle: Sendable {
     guard state.corrections.rewind != nil || correction == .rewind else { return ahead }
     return try await ahead
       + LaterRun.all(after: state, forRewind: true, in: store).filter { run in
-        !ahead.contains { $0.summary.id == run.summary.id }
+        !ahead.contains { $0.name == run.name }
       }
   }
 

@@ -7,13 +7,17 @@ import RunbookSystem
 /// A run that may have built on an older one: it has made changes since, under the same lock, to the same files, or with
 /// the commands of the same runbook.
 package struct LaterRun: Sendable {
-  package let summary: RunSummary
+  /// Nil for whatever runs are in the archive `copiedTo`, which can't be read.
+  package let summary: RunSummary?
   package let locks: [String]
   package let files: [String]
   /// It is a run of the same runbook, and has run commands on the same hosts.
   var isRepetition: Bool = false
   /// The state that has the run now. This one can neither undo it, nor see that it was undone.
   var copiedTo: String?
+
+  /// The run's id, or the directory of the archive.
+  package var name: String { summary?.id ?? copiedTo ?? "" }
 
   /// The newest of those whose changes are still in place. A run that holds one of the locks now keeps the rollback
   /// from starting anyway, so then there are none, except for a preview.
@@ -76,7 +80,7 @@ package struct LaterRun: Sendable {
       var found = try await some(
         query, meeting: own, of: old, for: purpose, in: store, since: start)
     else { return [] }
-    for directory in try await store.archiveDirectories(activeSince: earliest)
+    for (directory, isDated) in try await store.archiveDirectories(activeSince: earliest)
     where found.count < Limits.laterRuns {
       do {
         let archive = try await StateLocation.openStore(directory)
@@ -84,12 +88,15 @@ package struct LaterRun: Sendable {
           query, meeting: own, of: old, for: purpose, in: archive, since: start)
         // One that was copied back has been found already.
         for var run in archived ?? []
-        where !found.contains(where: { $0.summary.id == run.summary.id }) {
+        where !found.contains(where: { $0.name == run.name }) {
           guard run.copiedTo == nil else { continue }
           run.copiedTo = directory
           found.append(run)
         }
+      } catch  where isDated {
+        found.append(LaterRun(summary: nil, locks: [], files: [], copiedTo: directory))
       } catch {
+        // It would hold up every run for good, although its runs are older than this release.
         Output.error.write(
           "warning: the archive \(Printable.text(directory)) can't be read, so later runs in it are not considered\n"
         )
@@ -175,6 +182,11 @@ package struct LaterRun: Sendable {
 
   /// Why it matters: `held the lock "release"; changed /etc/app.conf`.
   package func reason(_ words: ReportWords) -> String {
+    if summary == nil {
+      return words(
+        "this archive may have such runs, and can't be read",
+        "cette archive peut en contenir, et est illisible")
+    }
     let held =
       locks.isEmpty
       ? nil : words("held the lock ", "a tenu le verrou ") + words.list(locks.map { "\"\($0)\"" })

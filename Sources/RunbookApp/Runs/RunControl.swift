@@ -84,7 +84,7 @@ import RunbookSystem
       case let later = try await LaterRun.all(after: state, in: store), !later.isEmpty
     {
       throw Refusal.laterRuns(
-        later.map(\.summary).filter(guest.sees).map(\.id))
+        later.compactMap(\.summary).filter(guest.sees).map(\.id))
     }
     if let host = Set(decision.hostsToLeave).subtracting(state.hostNames).min() {
       throw Refusal.noSuchHost(host)
@@ -258,7 +258,7 @@ import RunbookSystem
     {
     case .closed(let blackout)?: throw Refusal.blackout(blackout)
     case .laterRuns(let later)?:
-      throw Refusal.laterRuns(later.map(\.summary).filter(guest.sees).map(\.id))
+      throw Refusal.laterRuns(later.compactMap(\.summary).filter(guest.sees).map(\.id))
     case nil: break
     }
   }

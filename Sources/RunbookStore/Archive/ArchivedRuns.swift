@@ -66,7 +66,7 @@ extension DatabaseStore {
   }
 
   package func archiveDirectories(activeSince time: Timestamp) async throws(JournalError)
-    -> [String]
+    -> [(directory: String, isDated: Bool)]
   {
     try await read { db in
       let older =
@@ -74,12 +74,12 @@ extension DatabaseStore {
         ? db.all("SELECT DISTINCT value FROM setting WHERE name LIKE 'archived run %'") {
           try $0.text(0)
         } : []
-      guard try db.hasTable("archive") else { return older }
+      guard try db.hasTable("archive") else { return older.map { ($0, false) } }
       let known = try db.all(
         "SELECT directory FROM archive WHERE last_event >= ? ORDER BY last_event DESC",
         time.milliseconds
       ) { try $0.text(0) }
-      return (known + older).withoutRepeats
+      return (known + older).withoutRepeats.map { ($0, known.contains($0)) }
     }
   }
 }

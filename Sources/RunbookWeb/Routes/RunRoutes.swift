@@ -56,7 +56,7 @@ import RunbookSystem
     let later = name == "rollback" ? try await LaterRun.all(after: view.state, in: runs.store) : []
     let body = ConfirmationPage(
       view: view, option: option, isRepeated: visit.query["note"] == "changed",
-      laterRuns: later.map { visit.guest.sees($0.summary) ? $0 : nil }
+      laterRuns: later.map { $0.summary.map(visit.guest.sees) == true ? $0 : nil }
     ).body
     return visit.page(visit.personalized(body), title: option.text.label)
   }

@@ -104,9 +104,9 @@ struct RollbackCommand: Command {
     while !unseen.isEmpty {
       guard agrees(despite: unseen, to: summary.id, isOverridden: isOverridden, manner) else { return .stopped }
       overrides.insert(.laterRuns)
-      seen.formUnion(unseen.map(\.summary.id))
+      seen.formUnion(unseen.map(\.name))
       // Another run may have acted while the question was open.
-      unseen = try await LaterRun.all(after: state, in: store).filter { !seen.contains($0.summary.id) }
+      unseen = try await LaterRun.all(after: state, in: store).filter { !seen.contains($0.name) }
     }
     guard
       let session = try await RunSession.end(

@@ -12,10 +12,11 @@ import RunbookSystem
     if runs.isEmpty { return }
     let rows = runs.map { run in
       var line = Line("  ")
-      line.append(run.summary.id, .strong)
-      line.append(
-        "  \(run.summary.identity), \(ClockText.local.dateAndMinute(run.summary.started)): "
-          + run.reason(ReportWords(.en)))
+      line.append(run.name, .strong)
+      let start: String? = run.summary.map {
+        "\($0.identity), \(ClockText.local.dateAndMinute($0.started)): "
+      }
+      line.append("  " + (start ?? "") + run.reason(ReportWords(.en)))
       return line
     }
     manner.output.write(([Line(heading, .attention)] + rows).rendered(manner.style))

@@ -37,12 +37,12 @@ struct ConfirmationPage {
 
   private var later: Markup {
     let items = laterRuns.map { run -> Markup in
-      guard let run else {
+      guard let run, let summary = run.summary else {
         return
           "<li>\(words("A run that you can't see", "Une exécution que vous ne pouvez pas voir"))</li>"
       }
       return """
-        <li><a href="\(Markup.address("run", run.summary.id))"><b>\(run.summary.id)</b></a> \(run.summary.identity.description) \
+        <li><a href="\(Markup.address("run", summary.id))"><b>\(summary.id)</b></a> \(summary.identity.description) \
         <span class="quiet">\(run.reason(words))</span></li>
         """
     }
