@@ -16,18 +16,18 @@ class SavedFiles(ServedTest):
         file.write_bytes(text.encode(encoding))
         return file
 
-    def hosts(self, inventory):
+    def hosts(self, inventory, status=0):
         self.place.write(
             "r", f'inventory "{inventory}" hosts g where name != "" step s on g {{ check `:` }}'
         )
-        return self.place.reprise("hosts", "r", warnings=True)
+        return self.place.reprise("hosts", "r", status=status, warnings=True)
 
     def test_an_extension_in_upper_case(self):
         self.save("site/HOSTS.YML", "web:\n  hosts:\n    web-1:\n")
         for path in ("site/HOSTS.YML", "site"):
             self.assertRegex(self.hosts(path), r"g +web-1")
 
-    def test_an_export_that_has_lost_a_precedence_is_named(self):
+    def test_an_export_that_has_lost_a_precedence_is_refused(self):
         source = self.save("hosts.ini", "[web]\nweb-1\n[web:vars]\nansible_user=inline\n")
         self.save("group_vars/all", "ansible_user: deploy\n")
         for options in ([], ["--export"]):
@@ -38,7 +38,7 @@ class SavedFiles(ServedTest):
                     command, env=self.place.environment, input="", capture_output=True, text=True
                 ).stdout,
             )
-            said = self.hosts("h.json")
+            said = self.hosts("h.json", status=65 if options else 0)
             self.assertEqual(
                 ("deploy" in said, "`ansible_user` of host `web-1`" in said),
                 (not options, bool(options)),

@@ -30,6 +30,31 @@ import Testing
     #expect(try HostSelection(inventory(#""ansible_host": "# + value)).binding == nil)
   }
 
+  @Test func variablesThatShareAColumnAreErrorsOnlyWhereTheyAreUsed() throws {
+    let file = inventory(#""Zone": "east", "ZONE": "west""#)
+    #expect(try HostSelection(file).codes == [])
+    #expect(try HostSelection(file, where: #"zone != "east""#).binding == nil)
+  }
+
+  @Test(arguments: [
+    ("zone", #"name != """#, false), ("zone", #"zone != "a""#, true),
+    ("zone", #"alias != "a""#, true), ("own", #"own == "c""#, false),
+    ("ansible_user", #"name != """#, true), ("ansible_connection", #"name != """#, true),
+    ("ansible_private_key_file", #"name != """#, true),
+  ])
+  func aContestedVariableOfAnExportCannotBeUsed(name: String, filter: String, isRefused: Bool)
+    throws
+  {
+    let export = """
+      {"all": {"children": ["ungrouped", "db"], "vars": {"\(name)": "a"}},
+       "db": {"hosts": ["h"], "vars": {"\(name)": "b", "alias": "{{ zone }}"}},
+       "_meta": {"hostvars": {"h": {"own": "c"}}}}
+      """
+    let found = try HostSelection(export.utf8, where: filter)
+    #expect((found.binding == nil) == isRefused)
+    #expect(found.messages.contains("--export") == isRefused)
+  }
+
   @Test func theSSHVariablesWin() throws {
     let variables = """
       "ansible_host": "other", "ansible_ssh_host": "{{inventory_hostname}}.test",

@@ -54,10 +54,23 @@ import Testing
     #expect(!all.messages.contains("made-up"))
   }
 
-  @Test func aPasswordColumnThatIsReadGetsAWarning() throws {
+  @Test(arguments: [
+    ("password", "$host_password", true), ("db_pass", "${host_db_pass:-}", true),
+    ("Password (root)", "$host_password__root_", true),
+    ("password_age", "$host_password_age", false),
+  ])
+  func aPasswordColumnCannotBeRead(heading: String, read: String, isRefused: Bool) throws {
     let selection = try HostSelection(
-      "name,password\ndb,made-up\n".utf8, body: #"step s on g { check `test "$host_password"` }"#)
-    #expect(selection.binding?.hosts.first?.columns["password"] == "made-up")
-    #expect(selection.codes == [.unusableVariable])
+      "name,\(heading)\ndb,made-up\n".utf8, body: "step s on g { check `test \(read)` }")
+    #expect((selection.binding == nil) == isRefused)
+    #expect(selection.codes == (isRefused ? [.unusableVariable] : []))
+    #expect(!selection.messages.contains("made-up"))
+  }
+
+  @Test(arguments: [("community.general.lxd", true), ("chroot", true), ("network_cli", false)])
+  func aPluginThatLeadsElsewhereIsRefused(plugin: String, isRefused: Bool) throws {
+    let table = "name,ansible_connection,reprise_connection\ndb,\(plugin),"
+    #expect(try (HostSelection(table.utf8).binding == nil) == isRefused)
+    #expect(try HostSelection((table + "ssh").utf8).codes == [])
   }
 }

@@ -58,8 +58,8 @@ import Testing
     }
     let (inventory, warnings) = parse("ip")
     #expect(inventory?.rows.first?.host.columns["role"] == "db")
-    #expect(warnings.map(\.isError) == [false])
-    #expect(parse("pi").diagnostics.map(\.isError) == [true, false])
+    #expect(warnings.isEmpty)
+    #expect(parse("pi").diagnostics.map(\.isError) == [true])
   }
 
   @Test func readsUsersAndPorts() throws {

@@ -67,13 +67,13 @@ import Testing
     #expect(try groups(await place.reprise("hosts", "r", "--json")) == expected)
   }
 
-  @Test func exportedGroupVariablesMergeAsInAnsible() async throws {
+  @Test func anExportIsRefusedWhereGroupsContestAVariable() async throws {
     let place = try workplace(["prod", "staging", "none", "test"].map { "env == \"\($0)\"" })
     _ = try await place.shell("ansible-inventory -i runbooks/hosts --list --export > hosts.json")
     let merged = try groups(await place.reprise("hosts", "r", "--json"))
     #expect(merged.map(\.count) == [2, 2, 1, 1])
     let exported = try await place.reprise("hosts", "r", "--json", "--inventory", "hosts.json")
-    #expect(try await place.reprise("hosts", "r", "--json").text == exported.text)
+    #expect(exported.status == 65)
     #expect(exported.errorText.contains("`--export` drops the precedence"))
   }
 

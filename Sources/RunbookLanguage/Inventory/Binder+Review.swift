@@ -56,6 +56,23 @@ extension Binder {
     }
   }
 
+  /// A column that is read is stored with the run, and appears in its differences.
+  mutating func checkCredentials(in inventory: Inventory) {
+    let filled: Set<String> = inventory.privateColumns.filter { column in
+      Inventory.namesCredential(column)
+        && selected.contains { inventory.rows[$0].host.columns[column]?.isEmpty == false }
+    }
+    for column in columnsRead(among: filled).sorted() {
+      var origin: Origin?
+      for case .column(column, let place) in plan.questions { origin = origin ?? place }
+      report(
+        .unusableVariable,
+        "`$host_\(column)` is named like a credential, and would be stored with the run",
+        at: origin ?? plan.origin,
+        help: "declare a `secret` instead, or rename the column if it holds no credential")
+    }
+  }
+
   private func columnsRead(among columns: Set<String>) -> Set<String> {
     if columns.isEmpty { return [] }
     let words = Set(
@@ -113,12 +130,6 @@ extension Binder {
     }
     guard !diagnostics.hasErrors else { return }
     warnAboutAddresses(inventory)
-    for case .column(let column, let origin) in plan.questions
-    where CredentialName.fits(column) {
-      report(
-        .unusableVariable, "`\(column)` looks like a credential, and is stored with the run",
-        at: origin, help: "declare it as a `secret` instead", severity: .warning)
-    }
     diagnostics.report(
       contentsOf: RouteReader.warnings(
         about: selected.sorted().map { inventory.rows[$0].host }, in: inventory.file))

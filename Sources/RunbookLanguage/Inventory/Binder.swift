@@ -240,6 +240,7 @@ extension Binder {
     checkDelegates()
     checkGroupChains()
     answerQuestions(inventory)
+    checkCredentials(in: inventory)
     if isWhole { warnAboutRest(inventory) }
   }
 

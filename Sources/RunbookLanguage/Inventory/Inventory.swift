@@ -95,9 +95,16 @@ package struct Inventory: Sendable {
       })
   }
 
-  /// Whether a cleaned column name mentions a credential, as `password__root_` does.
+  /// Whether a cleaned column name says that its values are credentials, as `password__root_` does.
+  static func namesCredential(_ column: String) -> Bool {
+    let heading: String = column.firstRange(of: "__").map { String(column[..<$0.lowerBound]) } ?? column
+    return CredentialName.fits(column) || CredentialName.fits(heading)
+      || heading.hasSuffix("mot_de_passe") || heading.hasSuffix("kennwort")
+  }
+
+  /// Also for a name that only mentions one, as `password_age` does.
   static func mayHoldCredentials(_ column: String) -> Bool {
-    CredentialName.fits(column)
+    namesCredential(column)
       || ["passw", "mot_de_passe", "kennwort"].contains { column.contains($0) }
   }
 

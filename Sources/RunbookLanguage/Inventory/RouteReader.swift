@@ -57,13 +57,27 @@ struct RouteReader {
         severity: .warning)
     }
     let undeclared = hosts.filter { $0.columns["reprise_connection", default: ""].isEmpty }
-    return undeclared.filter { $0.route == nil && !isSSH($0.columns["ansible_connection"] ?? "") }
-      .prefix(1).map {
-        warning(
-          "`ansible_connection` of host `\($0.name)` is ignored",
-          "only ssh, local, docker, podman and kubectl are known, so it is reached over SSH; `reprise_connection=ssh` confirms that"
+    let foreign = undeclared.filter {
+      $0.route == nil && !isSSH($0.columns["ansible_connection"] ?? "")
+    }
+    if let host = foreign.first(where: { !reachesAddress($0.columns["ansible_connection"] ?? "") })
+    {
+      return [
+        Diagnostic(
+          .unusableVariable,
+          "`ansible_connection` of host `\(host.name)` is not supported, and SSH may lead to another machine",
+          at: Place(file, SourceRange(0, 0), isQuoted: false),
+          help:
+            "only ssh, local, docker, podman and kubectl are known; set `reprise_connection=ssh` if SSH reaches it"
         )
-      }
+      ]
+    }
+    return foreign.prefix(1).map {
+      warning(
+        "`ansible_connection` of host `\($0.name)` is ignored",
+        "only ssh, local, docker, podman and kubectl are known, so it is reached over SSH; `reprise_connection=ssh` confirms that"
+      )
+    }
       + undeclared.filter { $0.route == .local && !isLoopback($0.address) }.prefix(1).map {
         warning(
           "the steps of host `\($0.name)` run on this machine, since its `ansible_connection` is local",
@@ -244,6 +258,11 @@ struct RouteReader {
   }
   private static func isSSH(_ name: String) -> Bool {
     ["", "ssh", "smart", "paramiko", "paramiko_ssh"].contains(plugin(name))
+  }
+  /// Whether the plugin works on the machine at the host's address, as one for a container or a chroot does not.
+  private static func reachesAddress(_ name: String) -> Bool {
+    name.contains("{{") || plugin(name).contains("ssh")
+      || ["httpapi", "netconf", "network_cli", "psrp", "winrm"].contains(plugin(name))
   }
   private static func isLoopback(_ address: String) -> Bool {
     ["localhost", "127.0.0.1", "::1"].contains(address)

@@ -37,9 +37,7 @@ enum AnsibleInventory {
     var inventory = Inventory(file: file, columns: [], ansibleGroups: groups)
     var columns: Set<String> = []
     var rules = HostRules(file, isQuoted: false)
-    var alike: Set<String> = []
     var inheritedCount = 0
-    var contested: (host: String, variable: String)?
     for name in groups.hosts(of: "all") + ungrouped {
       let membership = groups.withAncestors(groups.direct[name] ?? [])
       let inherited = groups.variables(of: membership)
@@ -49,14 +47,10 @@ enum AnsibleInventory {
         return (nil, [tooLarge(file, summary)])
       }
       let merged = inherited.merging(hostVariables[name]?.members ?? [:]) { $1 }
-      if contested == nil, groups.isExport {
-        contested = groups.contestedVariables(of: membership).first {
-          hostVariables[name]?[$0] == nil
-        }.map { (name, $0) }
-      }
-      let variables = AnsibleVariables(merged, of: name)
+      let contested: [String] = groups.isExport ? groups.contestedVariables(of: membership) : []
+      let variables = AnsibleVariables(
+        merged, of: name, contested: Set(contested.filter { hostVariables[name]?[$0] == nil }))
       let row = row(name, variables, membership, declaration, &rules)
-      alike.formUnion(variables.collisions)
       columns.formUnion(row.host.columns.keys)
       columns.formUnion(row.obstacles.keys)
       inventory.rows.append(row)
@@ -70,29 +64,14 @@ enum AnsibleInventory {
       declaration.portColumn,
     ]
     let place = Place(file, SourceRange(0, 0), isQuoted: false)
-    var diagnostics = declared.compactMap(\.self).filter { !columns.contains($0) }.map { column in
+    let diagnostics = declared.compactMap(\.self).filter { !columns.contains($0) }.map { column in
       Diagnostic(
         .inventoryHeader, "no host has a variable `\(column)`, which `inventory` names", at: place,
         help: Suggestion.help(for: column, among: inventory.columns)
           ?? "name a variable of the hosts, or leave it out")
     }
     inventory.knowsHosts = diagnostics.isEmpty
-    diagnostics += alike.sorted().map { column in
-      Diagnostic(
-        .inventoryHeader, "hosts have several variables that are `\(column)` here", at: place,
-        help: "upper case and special characters make no difference; rename all but one",
-        severity: .warning)
-    }
     RouteReader.apply(to: &inventory)
-    if let (host, variable) = contested {
-      diagnostics.append(
-        Diagnostic(
-          .unusableVariable,
-          "`\(variable)` of host `\(host)` may not have the value that Ansible gives it", at: place,
-          help:
-            "several groups set it, and `--export` drops the precedence of group_vars/; use `ansible-inventory --list` without it",
-          severity: .warning))
-    }
     return (inventory, diagnostics)
   }
 
@@ -132,11 +111,16 @@ enum AnsibleInventory {
         help: "configure the host in ~/.ssh/config, then remove the variable or override it with "
           + "`\(AnsibleLogin.replacement)=\"\"`")
     }
-    for case let column? in [declaration.nameColumn, address, user, port] {
+    let connection: String? = values["reprise_connection"] == nil ? "ansible_connection" : nil
+    let contested: [String?] = [column("private_key_file"), connection].filter { column in
+      column.flatMap { obstacles[$0] } == .contested
+    }
+    for case let column? in [declaration.nameColumn, address, user, port] + contested {
       guard let obstacle = obstacles[column] else { continue }
       problem = Diagnostic(
         .unusableVariable, "`\(column)` of host `\(name)` is \(obstacle.rawValue)",
-        at: Place(rules.file, range, isQuoted: false), help: "give the variable a plain value")
+        at: Place(rules.file, range, isQuoted: false),
+        help: obstacle == .contested ? obstacle.help : "give the variable a plain value")
     }
     return Inventory.Row(
       host: host, range: range, problem: problem, ansibleName: name, obstacles: obstacles,

@@ -8,11 +8,15 @@ struct AnsibleVariables {
     case structure = "neither text nor a list of words"
     case encrypted = "encrypted with Ansible Vault"
     case password = "a password, which is never stored"
+    case contested = "set by several groups, and `--export` drops the precedence of group_vars/"
+    case ambiguous = "the name of several variables with different values"
 
     var help: String {
       switch self {
       case .template, .structure: "give the variable a plain value, or use another one"
       case .encrypted, .password: "declare it as a `secret` instead"
+      case .contested: "use `ansible-inventory --list` without `--export`"
+      case .ambiguous: "upper case and special characters make no difference; rename all but one"
       }
     }
   }
@@ -20,29 +24,31 @@ struct AnsibleVariables {
   private(set) var columns: [String: String] = [:]
   private(set) var obstacles: [String: Obstacle] = [:]
   private(set) var lists: Set<String> = []
-  /// Columns for which several variables have different values.
-  private(set) var collisions: Set<String> = []
 
   private let host: String
   private let variables: [String: JSON]
+  private let contested: Set<String>
   private var passwords: Set<String> = []
   /// References that one variable may still follow. Ends cycles and exponential growth.
   private var budget: Int = 0
 
-  init(_ variables: [String: JSON], of host: String) {
+  /// - Parameter contested: the variables to which Ansible may give another value.
+  init(_ variables: [String: JSON], of host: String, contested: Set<String>) {
+    self.contested = contested
     self.host = host
     self.variables = variables
     findPasswords()
-    // If both `Role` and `role` exist, `role` sorts last and wins.
-    for (key, value) in variables.sorted(by: { $0.key < $1.key }) where value != .null {
+    for (key, value) in variables.sorted(by: { $0.key < $1.key })
+    where value != .null || contested.contains(key) {
       let column = Inventory.cleaned(key)
+      // If both `Role` and `role` exist, the runbook has named the second.
+      if key != column, (variables[column] ?? .null) != .null { continue }
       budget = Limits.templateReferences
       do throws(Obstacle) {
         if passwords.contains(key) { throw .password }
+        if contested.contains(key) { throw .contested }
         let text = try text(of: value)
-        if let other = columns.updateValue(text, forKey: column), other != text {
-          collisions.insert(column)
-        }
+        if let other = columns.updateValue(text, forKey: column), other != text { throw .ambiguous }
         if value.elements != nil { lists.insert(column) }
       } catch {
         obstacles[column] = error
@@ -95,6 +101,7 @@ struct AnsibleVariables {
     budget -= 1
     guard budget >= 0, let value = variables[name], value.elements == nil else { throw .template }
     if passwords.contains(name) || CredentialName.fits(name) { throw .password }
+    if contested.contains(name) { throw .contested }
     return try text(of: value)
   }
 }
