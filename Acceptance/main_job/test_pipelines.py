@@ -54,6 +54,9 @@ EVERY_SHELL = [
     ("echo() { printf '+%s\\n' \"$*\"; }; echo a | cat", "+a"),
     ("true | sleep 600 & echo waiting; kill $!; wait", "waiting"),
     ("echo a | sleep 600 & kill $!; wait; echo ended", "ended"),
+    ("sleep 600 & clock=$!; false | cat & job=$!; kill $clock; wait $job", FAILS),
+    ('false | cat & job=$!; kill -0 "$job" || :; wait "$job"', FAILS),
+    ("true | sleep 600 & job=$!; stop() { kill $1; }; stop $job; wait; echo ended", "ended"),
     ("f() (set -x; echo a | cat); f 2>&1 | grep -c 'reprise_\\|_d=' || :", "0"),
     # Code that is handed to a shell has the rule too.
     ("env A=1 /bin/sh -c 'cat missing | gzip > out'", FAILS),
@@ -71,6 +74,22 @@ EVERY_SHELL = [
     ("bash -O lastpipe -c 'echo a | read -r x; echo $x'", "a"),
     ("sh -c cat <<END\na | b\nEND", "a | b"),
     ("tee ./su <<END\na | b\nEND", "a | b"),
+    ("sh <<'END'\ncat missing | gzip > out\nEND", FAILS),
+    ("f=missing; env A=1 bash -es <<-END\n\tcd .\n\tcat $f |\n\tgzip > out\n\tEND", FAILS),
+    ("sh <<END\nx=b; yes \\$x `echo a | tr a c` | head -n 1\nEND", "b c"),
+    ("sh <<A\nsh <<B\nsh -c 'cat missing | gzip > out'\nB\nA", FAILS),
+    ("cat <<END | sh\ncat missing | gzip > out\nEND", FAILS),
+    ("sudo() { sh; }; sudo -iu app <<END\ncat missing | gzip > out\nEND", FAILS),
+    ("sudo() { sh; }; sudo su - mysql <<END\ncat missing | gzip > out\nEND", FAILS),
+    ("ssh() { sh; }; ssh db 'bash -s' <<END\ncat missing | gzip > out\nEND", FAILS),
+    ("sudo() { cat; }; sudo -u app psql sh <<END\na | b\nEND", "a | b"),
+    ("bash <<END\npsql() { cat; }\npsql app\nSELECT 1 | 2\nEND", "SELECT 1 | 2"),
+    ("sh -e <<END\npsql() { :; }\npsql -Atc x\ncat missing | gzip > out\nEND", FAILS),
+    ("echo 'cat' > script; sh script <<END\na | b\nEND", "a | b"),
+    ("sh 3<<END -c 'cat <&3'\na | b\nEND", "a | b"),
+    ("cat <<END; echo : | sh\na | b\nEND", "a | b"),
+    ("SHELL=/bin/sh flock -w 9 lock -c 'cat missing | gzip > out'", FAILS),
+    ("flock lock echo -c 'a | b'", "-c a | b"),
     ("eval 'cat missing | gzip' > out", FAILS),
     ("(trap 'cat missing | cat || echo failed' EXIT)", "failed"),
     ("(trap 'echo $? | cat' EXIT; exit 3) || echo $?", "3\n3"),
@@ -162,4 +181,12 @@ def test_exec_has_the_rule_or_refuses(desk):
     command = ("exec", "--inventory=runbooks/hosts.txt", *desk.login, "db", "--")
     desk.reprise(*command, "sh", "-c", "cat missing | gzip > out", status=1)
     desk.reprise(*command, "touch ran; x=`echo \\`cat missing | cat\\``", status=64)
+    job = "touch ran; cat missing | gzip & trap 'kill $!' TERM; wait $!"
+    desk.reprise(*command, job, status=64)
     assert not (host.home / "ran").exists()
+
+
+def test_bash_judges_a_job_that_may_be_killed(desk):
+    code = "cat missing | gzip > out & job=$!; trap 'kill $job' TERM; wait $job"
+    desk.write("work", f'shell is "bash" step s {{ run `{code}` no rollback "a test" }}')
+    desk.run(status=1)

@@ -77,17 +77,17 @@ struct ShellRules: FilePass {
 
   /// Reports the pipelines whose failures `StrictPipelines` can't bring to light.
   private func checkPipelines(in code: Code, _ shell: ShellCode, _ syntax: CodeSyntax) {
-    let summary: String = "this pipeline would succeed even if a command before the `|` fails"
-    if let offset = shell.obscurePipelines.first {
-      reject(
-        .uncheckedPipeline, summary, at: place(offset, syntax),
-        help: "write `$(…)` instead of backticks, or split the pipeline")
+    let hasPipefail: Bool = code.interpreter?.contains("pipefail") == true
+    if let found = UncheckedPipeline(
+      in: code.text, shell, library: library.text, hasPipefail: hasPipefail)
+    {
+      reject(.uncheckedPipeline, found.summary, at: place(found.offset, syntax), help: found.help)
     }
     guard let bar = shell.bars.first, let name = ShellCode.shell(of: code.text),
       !StrictPipelines.shells.contains(name), !code.text.contains("pipefail")
     else { return }
     reject(
-      .uncheckedPipeline, summary, at: place(bar, syntax),
+      .uncheckedPipeline, UncheckedPipeline.hidesFailure, at: place(bar, syntax),
       help: "run it with sh or bash, or add `set -o pipefail` for \(name)")
   }
 

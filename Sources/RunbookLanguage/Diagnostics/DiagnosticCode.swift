@@ -193,8 +193,9 @@ extension DiagnosticCode {
     .unusableVariable:
       """
     Comparing a template, a mapping or an encrypted value as text would select the wrong hosts, \
-    so it is an error to use one. Passwords belong in a `secret`, and connection options in \
-    your SSH configuration.
+    so it is an error to use one. The same goes for a variable whose value the inventory leaves \
+    open. Passwords belong in a `secret`, since a column that the runbook reads is stored with \
+    the run. Connection options belong in your SSH configuration.
     """,
     .nearMiss:
       """
@@ -379,7 +380,9 @@ extension DiagnosticCode {
     A command that fails before a `|` fails its pipeline, so that `pg_dump typo | gzip` is no \
     backup. Reprise can ensure that in sh and bash, for up to 60 commands. It can't between \
     backticks if an escape changes what the `|` joins, as in nested ones: write `$(…)` there. \
-    In another shell, add `set -o pipefail`.
+    In another shell, add `set -o pipefail`. So too for a background job that the code both \
+    kills and waits for. In a here-document for a shell, `a|b` may be data for an earlier \
+    command, so a pipeline there needs spaces.
     """,
     .answerAsFailure:
       """

@@ -1,12 +1,10 @@
-/// A word that a command runs as shell code, as in `sh -c 'a | b'`.
-///
-/// A here-document is never taken for code: even a shell may pass its lines on as data, which must stay as it is.
+/// A word that a command runs as shell code, as in `sh -c 'a | b'`, or the code of a `ScriptDocument`.
 struct NestedCode: Sendable {
   enum Runner: Sendable, Equatable {
     /// `eval` and `trap`.
     case sameShell
     case shell(String)
-    /// `su` and `runuser`, which start the shell of another user.
+    /// `su`, `runuser`, `sudo -i` and `flock -c`, which start a user's own shell.
     case loginShell
   }
 
@@ -17,6 +15,13 @@ struct NestedCode: Sendable {
   var placeholder: Range<Int>?
   /// Whether backticks around the word take some of its backslashes.
   var losesEscapes: Bool = false
+  /// Nil for a word.
+  var document: QuotedWord.Document?
+
+  func word(in bytes: [UInt8]) -> QuotedWord? {
+    guard let document else { return QuotedWord(range, in: bytes) }
+    return QuotedWord(range, in: bytes, as: document)
+  }
 }
 
 /// Follows the words of one command, and recognizes the one that is code. A shell may stand anywhere in the command,
@@ -26,6 +31,7 @@ struct NestedCodeFinder {
     case command, program, finished
     case shellOptions(String, takesCode: Bool)
     case userOptions, userShell
+    case lockOptions, afterLockFile
     case placeholder
     case code(NestedCode.Runner)
   }
@@ -66,6 +72,11 @@ struct NestedCodeFinder {
       takeUserOption(text)
     case .userShell:
       state = StrictPipelines.shells.contains(Self.name(of: text)) ? .userOptions : .finished
+    case .lockOptions:
+      skipsNext = ["-w", "-E", "--timeout", "--wait", "--conflict-exit-code"].contains(text)
+      if bytes[range.lowerBound] != UInt8(ascii: "-") { state = .afterLockFile }
+    case .afterLockFile where text == "-c" || text == "--command": state = .code(.loginShell)
+    case .afterLockFile: takeProgram(text, range, in: bytes)
     case .code(let runner): return text == "--" ? nil : finish(range, runner)
     }
     return nil
@@ -79,6 +90,7 @@ struct NestedCodeFinder {
     }
     switch Self.name(of: text) {
     case "su", "runuser": state = .userOptions
+    case "flock": state = .lockOptions
     case "xargs": isInXargs = true
     // These join their words and split them anew.
     case "ssh", "watch", "parallel": state = .finished

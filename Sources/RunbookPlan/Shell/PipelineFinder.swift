@@ -26,6 +26,7 @@ struct PipelineFinder {
   var depth: Int { levels.count }
   var isInCode: Bool { level.isCode }
   var isLenient: Bool { level.isLenient }
+  var isAfterBar: Bool { !level.stages.isEmpty }
 
   private var level: Level {
     get { levels[levels.count - 1] }

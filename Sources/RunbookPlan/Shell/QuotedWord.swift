@@ -1,10 +1,15 @@
-/// A shell word without its quotes, which knows where each of its bytes is written.
+/// A shell word without its quotes, or the text of a here-document, which knows where each of its bytes is written.
 struct QuotedWord {
   /// Stands for an expansion, whose value is known only on the host.
   static let unknown: UInt8 = 0x01
 
   enum Quoting: Sendable {
-    case bare, single, double
+    case bare, single, double, literalDocument, expandedDocument
+  }
+
+  struct Document: Sendable {
+    let isQuoted: Bool
+    let stripsTabs: Bool
   }
 
   private var value: [UInt8] = []
@@ -42,6 +47,37 @@ struct QuotedWord {
     }
   }
 
+  init(_ range: Range<Int>, in bytes: [UInt8], as document: Document) {
+    var scanner: ShellScanner = ShellScanner(bytes)
+    (scanner.index, scanner.limit) = (range.lowerBound, range.upperBound)
+    while let byte = scanner.peek() {
+      let (start, next): (Int, UInt8) = (scanner.index, scanner.peek(1) ?? 0)
+      var meant: UInt8? = byte
+      scanner.index += 1
+      switch Unicode.Scalar(byte) {
+      case "\t" where document.stripsTabs && (value.last ?? 0x0A) == 0x0A: meant = nil
+      case _ where document.isQuoted: break
+      case "\\" where "$`\\\n".utf8.contains(next):
+        scanner.index += 1
+        meant = next == 0x0A ? nil : next
+      case "$", "`":
+        scanner.index = start
+        scanner.expandable(byte)
+        if scanner.index > start + 1 { meant = Self.unknown }
+      default: break
+      }
+      guard let meant else { continue }
+      value.append(meant)
+      places.append(
+        (start..<scanner.index, document.isQuoted ? .literalDocument : .expandedDocument))
+    }
+  }
+
+  /// Where the byte at this offset of the value is written; nil after the last.
+  func place(of offset: Int) -> Int? {
+    offset < places.count ? places[offset].range.lowerBound : nil
+  }
+
   /// What to add to the written word so that its value gains the insertion. A word needs no backslash for that, which
   /// backticks would read differently.
   func written(_ insertion: CodeInsertion) -> CodeInsertion {
@@ -55,6 +91,9 @@ struct QuotedWord {
       case .single: inSingleQuotes
       case .bare: "'" + inSingleQuotes + "'"
       case .double: "\"'" + inSingleQuotes + "'\""
+      case .literalDocument: insertion.text
+      case .expandedDocument:
+        insertion.text.replacing("\\", with: "\\\\").replacing("$", with: "\\$")
       }
     return CodeInsertion(offset: isAtEnd ? range.upperBound : range.lowerBound, text: text)
   }

@@ -21,6 +21,11 @@ package struct ShellCode: Sendable {
   package var obscurePipelines: [Int] = []
   /// The words with a `|` that it has a shell run.
   var nested: [NestedCode] = []
+  /// Collected only where a here-document may be a script.
+  var simpleCommands: [SimpleCommand] = []
+  var documents: [ScriptDocument] = []
+  /// The `|` in the here-documents of shells that may be data for an earlier command.
+  package var doubtfulBars: [Int] = []
   /// The lines that were meant to end a here-document, and that a space or tab turns into its text.
   package var paddedDelimiters: [Int] = []
   /// Whether it has bash run a pipeline's last command in the main process.
@@ -60,13 +65,20 @@ package struct ShellCode: Sendable {
     var scanner = ShellScanner(Array(text.utf8))
     scanner.wantsCommands = wantsCommands
     scanner.wantsNestedCode = text.hasByte { $0 == UInt8(ascii: "|") }
+    scanner.wantsSimpleCommands = scanner.wantsNestedCode && scanner.bytes.contains("<<".utf8)
     scanner.run()
     self = scanner.found
+    for document in scanner.found.documents {
+      guard let (code, doubt) = document.code(among: scanner.found, in: scanner.bytes) else { continue }
+      nested.append(code)
+      if let doubt { doubtfulBars.append(doubt) }
+    }
     pipelines = scanner.pipelines.found
     obscurePipelines += pipelines.filter { $0.stages.count > StrictPipelines.mostStages }.map(\.range.lowerBound)
     for code in nested {
-      guard let word = QuotedWord(code.range, in: scanner.bytes) else { continue }
+      guard let word = code.word(in: scanner.bytes) else { continue }
       let inner: ShellCode = ShellCode(word.text)
+      doubtfulBars += inner.doubtfulBars.compactMap(word.place)
       if !inner.obscurePipelines.isEmpty || code.losesEscapes && !inner.pipelines.isEmpty {
         obscurePipelines.append(code.range.lowerBound)
       }
@@ -76,9 +88,11 @@ package struct ShellCode: Sendable {
   /// For each pipeline whose status `StrictPipelines` may change: the commands that it joins.
   package var pipelineStages: [[Range<Int>]] { pipelines.map(\.stages) }
 
+  package var hasBackgroundPipeline: Bool { pipelines.contains(where: \.isInBackground) }
+
   /// The code that it has a shell run, with the offset of each such word.
   package func nestedCode(in text: String) -> [(offset: Int, text: String)] {
-    nested.compactMap { code in QuotedWord(code.range, in: Array(text.utf8)).map { (code.range.lowerBound, $0.text) } }
+    nested.compactMap { code in code.word(in: Array(text.utf8)).map { (code.range.lowerBound, $0.text) } }
   }
 
   init() {}

@@ -7,6 +7,8 @@ struct ShellScanner {
     var delimiter: [UInt8]
     var isQuoted: Bool
     var stripsTabs: Bool
+    /// The simple command whose standard input it is.
+    var command: Int?
   }
 
   let bytes: [UInt8]
@@ -19,6 +21,7 @@ struct ShellScanner {
   var hereDocuments: [HereDocument] = []
   var wantsCommands = false
   var wantsNestedCode: Bool = false
+  var wantsSimpleCommands: Bool = false
   /// Functions whose body is being read, outermost first, each with the brace depth of its body.
   var openFunctions: [(name: String, start: Int, braces: Int)] = []
   /// A function whose body comes next.
@@ -56,6 +59,8 @@ struct ShellScanner {
     /// Nil for a compound command, and for a name that is quoted or expanded.
     var command: String?
     var nesting: NestedCodeFinder = NestedCodeFinder()
+    /// In `ShellCode.simpleCommands`.
+    var simpleCommand: Int?
   }
 
   /// - Parameter isCode: false for the words of an array or a pattern, which look like commands.
@@ -101,6 +106,7 @@ struct ShellScanner {
         }
       case UInt8(ascii: "<"), UInt8(ascii: ">"):
         redirect(isInBrackets: position.isInBrackets)
+        noteInput(from: start, position)
         pipelines.take(start..<index)
       default:
         if word(&position, until: end, floor: floor) { return }
@@ -257,7 +263,28 @@ struct ShellScanner {
     }
   }
 
+  private mutating func noteWord(from start: Int, _ position: inout Position) {
+    if position.simpleCommand == nil {
+      position.simpleCommand = found.simpleCommands.count
+      found.simpleCommands.append(SimpleCommand(offset: start, hasInput: pipelines.isAfterBar))
+    }
+    guard let command = position.simpleCommand else { return }
+    found.simpleCommands[command].words.append(String(decoding: bytes[start..<index], as: UTF8.self))
+  }
+
+  /// Takes the redirection that has just been scanned.
+  private mutating func noteInput(from start: Int, _ position: Position) {
+    guard let command = position.simpleCommand, bytes[start] == UInt8(ascii: "<") else { return }
+    // As in `3<<EOF`.
+    if start > 1, isDigit(bytes[start - 1]), bytes[start - 1] != UInt8(ascii: "0"), bytes[start - 2] <= 0x20 { return }
+    found.simpleCommands[command].hasInput = true
+    let sign = bytes[start..<index].prefix { $0 == UInt8(ascii: "<") }
+    guard sign.count == 2, !hereDocuments.isEmpty, !pipelines.isLenient else { return }
+    hereDocuments[hereDocuments.count - 1].command = command
+  }
+
   private mutating func noteNestedCode(_ text: String?, from start: Int, _ position: inout Position) {
+    if wantsSimpleCommands { noteWord(from: start, &position) }
     guard wantsNestedCode, var code = position.nesting.take(text, start..<index, in: bytes),
       bytes[code.range].contains(UInt8(ascii: "|")), !pipelines.isLenient,
       position.command != "eval" || isAfterLastWord
@@ -477,6 +504,12 @@ extension ShellScanner {
         if word.count == line.count { found.paddedDelimiters.append(lineStart) } else { indented = indented ?? lineStart }
       }
       if let indented { found.paddedDelimiters.append(indented) }
+      if let command = document.command, bytes[start..<end].contains(UInt8(ascii: "|")) {
+        found.documents.append(
+          ScriptDocument(
+            command: command, body: start..<end,
+            form: .init(isQuoted: document.isQuoted, stripsTabs: document.stripsTabs), isInBackticks: isInBackticks))
+      }
       if document.isQuoted { continue }
       let (after, outerLimit) = (index, limit)
       (index, limit) = (start, end)

@@ -4,7 +4,7 @@
 /// Each command of a pipeline runs in a subshell whose parent reports its status to a judge, and holds both pipes open
 /// until then. So a reader that waits for the end of its input reports after its writer, and a writer that meets a
 /// closed pipe reports after its reader. The order of the reports is the rule. This needs only POSIX sh, and adds no line.
-/// The same is done inside each word that the code hands to a shell; see `NestedCode`.
+/// The same is done inside each word or here-document that the code hands to a shell; see `NestedCode`.
 package enum StrictPipelines {
   /// The judge keeps one bit for each command.
   static let mostStages: Int = 60
@@ -53,7 +53,7 @@ package enum StrictPipelines {
     for nested in code.nested where !nested.losesEscapes {
       let isSame: Bool = nested.runner == .sameShell
       guard !(isSame && code.setsLastPipe),
-        let word = QuotedWord(nested.range, in: bytes)
+        let word = nested.word(in: bytes)
       else {
         continue
       }
@@ -80,17 +80,14 @@ package enum StrictPipelines {
   /// with one that has a variable of the outer code for a command, since that may hold several commands.
   private static func judged(_ code: ShellCode, in bytes: [UInt8]) -> [Pipeline] {
     if code.pipelines.isEmpty { return [] }
-    // Only `wait` sees the status of a background job. `kill $!`, often in a trap, must reach the job's last command.
-    let lastWait: Int = code.commands.last { $0.name == "wait" }?.offset ?? -1
-    let killsJobs: Bool = bytes.ranges(of: "kill ".utf8).contains { word in
-      bytes[word.upperBound...].prefix(80).prefix { $0 != 0x0A }.contains(where: "$%".utf8.contains)
-    }
+    let jobs: BackgroundJobs? =
+      code.hasBackgroundPipeline ? BackgroundJobs(of: code, in: bytes) : nil
     let ends: [Int] = code.pipelines.map(\.range.upperBound).sorted()
     let reads: [Int] = ["$PIPESTATUS", "${PIPESTATUS", "PIPESTATUS["]
       .flatMap { bytes.ranges(of: $0.utf8) }.map(\.lowerBound)
     let inspected: Set<Int> = Set(reads.compactMap { read in ends.last { $0 <= read } })
     return code.pipelines.filter {
-      (!$0.isInBackground || $0.range.upperBound < lastWait && !killsJobs)
+      (!$0.isInBackground || jobs?.isJudged($0) == true)
         && $0.stages.count <= mostStages && !inspected.contains($0.range.upperBound)
         && !reads.contains(where: $0.range.contains)
         && !bytes[$0.stages[0]].prefix { $0 > 0x20 }.elementsEqual("jobs".utf8)

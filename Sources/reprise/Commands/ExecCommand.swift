@@ -93,10 +93,8 @@ struct ExecCommand: Command {
       hosts: words.joined(separator: ","),
       code: command.count == 1 ? command[0] : command.map(ShellQuoting.word).joined(separator: " "),
       batchSize: by, user: user, timeout: timeout)
-    guard ShellCode(asked.code).obscurePipelines.isEmpty else {
-      throw CommandError.usage(
-        "a pipeline would succeed even if a command before its `|` fails; nothing was run",
-        help: "write `$(…)` instead of backticks, or split the pipeline")
+    if let found = UncheckedPipeline(in: asked.code, ShellCode(asked.code)) {
+      throw CommandError.usage(found.summary + "; nothing was run", help: found.help)
     }
     let (overrides, hosts) = (
       try override.safeguards(of: "exec"), self.environment.completing(self.hosts)

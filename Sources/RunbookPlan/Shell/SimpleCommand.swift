@@ -1,0 +1,109 @@
+/// The words of one command as they are written, and what they say about its standard input.
+struct SimpleCommand: Sendable {
+  let offset: Int
+  var words: [String] = []
+  /// Whether a `<` or a `|` gives it an input of its own.
+  var hasInput: Bool = false
+
+  /// These run a command that stands somewhere among their arguments, and pass their input on.
+  private static let launchers: Set<String> = [
+    "chroot", "docker", "flock", "incus", "ionice", "kubectl", "lxc", "nice", "nsenter", "oc",
+    "podman", "runuser", "setsid", "ssh", "sshpass", "stdbuf", "su", "timeout",
+  ]
+  /// These read their input unless an argument names a file.
+  private static let filters: Set<String> = ["cat", "sort"]
+  /// These read it unless an option gives them their work.
+  private static let clients: Set<String> = [
+    "dgmgrl", "ftp", "isql", "mariadb", "mysql", "psql", "rman", "sftp", "sqlplus", "tee",
+  ]
+  private static let builtins: Set<String> = [
+    ":", "[", "cd", "echo", "export", "printf", "set", "test", "trap", "umask",
+  ]
+
+  /// The shell that takes the command's input for its script, as with `sudo -u app bash` or `su - app`.
+  var shellOfInput: NestedCode.Runner? {
+    guard let first = program.first.map(Self.name) else {
+      let isLogin: Bool = words.contains { Self.isOption($0, of: "is") || $0 == "--login" }
+      return words.first == "sudo" && isLogin ? .loginShell : nil
+    }
+    if StrictPipelines.shells.contains(first) { return Self.shell(first, program.dropFirst()) }
+    guard Self.launchers.contains(first) else { return nil }
+    // `ssh` joins its words, and the other side splits them.
+    let all: [String] =
+      first == "ssh"
+      ? program.flatMap { $0.split(whereSeparator: " '\"".contains).map(String.init) }
+      : Array(program)
+    for (position, name) in all.map(Self.name).enumerated() {
+      let rest: ArraySlice<String> = all[(position + 1)...]
+      if name == "sh" || name == "bash" { return Self.shell(name, rest) }
+      if name == "su" || name == "runuser" && !rest.contains("-u") { return Self.loginShell(rest) }
+      // Users and containers are often named after their server.
+      let isName: Bool = name == "mysql" || name == "mariadb"
+      if !isName, Self.clients.contains(name) || Self.filters.contains(name) { return nil }
+    }
+    return nil
+  }
+
+  /// Whether it is known to take the following lines as data, in a script that the shell reads from its input.
+  var takesFollowingLines: Bool {
+    guard !hasInput, let name = program.first.map(Self.name) else { return false }
+    let arguments: ArraySlice<String> = program.dropFirst()
+    if Self.filters.contains(name) { return arguments.allSatisfy { $0.hasPrefix("-") } }
+    return Self.clients.contains(name)
+      && !arguments.contains { word in
+        Self.isOption(word, of: name == "psql" ? "cflV" : name.hasPrefix("m") ? "eV" : "")
+          || ["@", "--command", "--execute", "--file", "--list", "--version"].contains {
+            word.hasPrefix($0)
+          }
+      }
+  }
+
+  var mayTakeFollowingLines: Bool { !hasInput && !Self.builtins.contains(words.first ?? ":") }
+
+  /// The words from the program on, without `sudo`, `env` and their options.
+  private var program: ArraySlice<String> {
+    var rest: ArraySlice<String> = words[...]
+    while let first = rest.first,
+      ["busybox", "doas", "env", "exec", "nohup", "sudo"].contains(Self.name(of: first))
+    {
+      rest = rest.dropFirst()
+      while let word = rest.first, word.hasPrefix("-") || word.contains("=") {
+        let takesValue: Bool =
+          word == "--user" || word.count <= 5 && word.hasSuffix("u") || word == "-g"
+        rest = rest.dropFirst(takesValue ? 2 : 1)
+      }
+    }
+    return rest
+  }
+
+  private static func shell(_ name: String, _ arguments: ArraySlice<String>) -> NestedCode.Runner? {
+    var rest: ArraySlice<String> = arguments
+    while let word = rest.popFirst() {
+      if isOption(word, of: "cn") { return nil }
+      if isOption(word, of: "s") || word == "/dev/stdin" { break }
+      guard word.hasPrefix("-") || word.hasPrefix("+") else { return nil }
+      if word.hasSuffix("o") || word.hasSuffix("O"), rest.popFirst() == "lastpipe" { return nil }
+    }
+    return .shell(name)
+  }
+
+  private static func loginShell(_ arguments: ArraySlice<String>) -> NestedCode.Runner? {
+    var rest: ArraySlice<String> = arguments
+    while let word = rest.popFirst() {
+      if isOption(word, of: "c") || word.hasPrefix("--command") { return nil }
+      guard word == "-s" || word == "--shell" else { continue }
+      guard StrictPipelines.shells.contains(name(of: rest.popFirst() ?? "")) else { return nil }
+    }
+    return .loginShell
+  }
+
+  /// Whether the word is a group of short options that has one of these letters.
+  private static func isOption(_ word: String, of letters: String) -> Bool {
+    word.hasPrefix("-")
+      && word.dropFirst().prefix(while: \.isLetter).prefix(4).contains(where: letters.contains)
+  }
+
+  private static func name(of path: String) -> String {
+    path.contains("=") ? path : path.split(separator: "/").last.map(String.init) ?? path
+  }
+}
