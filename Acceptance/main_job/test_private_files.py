@@ -94,6 +94,96 @@ def test_an_edit_to_a_private_file_is_adopted_without_being_shown(desk, mode, is
     assert ("Hunter" in desk.reprise("history", "work", "--events", "--json")) == is_shown
 
 
+PRIVATE_CODE = {
+    "library": ('shell from file "lib.sh"', "lib.sh", "show() {\n  : Hunter2\n}\n", "run `show`"),
+    "text": ('shell conf from file "conf"', "conf", "it's\r\nHunter2", 'run `: "$conf"`'),
+    "action": ("", "act.sh", ": Hunter2\n", 'run file "act.sh"'),
+    "check": ("", "act.sh", ": Hunter2\n", 'run `:` check not file "./act.sh" says "x"'),
+    "output": ("", "act.sh", "echo a # Hunter2\n", 'run `:` output a from file "act.sh"'),
+    "secret": (
+        'secret key from command file "key.sh"',
+        "key.sh",
+        "echo a-long-key # Hunter2\n",
+        'run `: "$key"`',
+    ),
+}
+
+
+@pytest.mark.parametrize(
+    ("kind", "mode"), [("library", 0o644), *((kind, 0o640) for kind in PRIVATE_CODE)]
+)
+def test_private_code_is_run_and_adopted_without_being_shown(desk, kind, mode):
+    declaration, name, text, forms = PRIVATE_CODE[kind]
+    is_shown = mode == 0o644
+    save(desk, name, text, mode)
+    step = f'step s {{ {forms} no rollback "a test" }}'
+    desk.write("work", f'{declaration} step go {{ confirm "Go?" }} {step}')
+    for options in (["--json", "--full"], ["--full"]):
+        assert is_shown or "Hunter" not in desk.reprise("plan", "work", *options)
+    desk.run(status=75)
+    save(desk, name, text.replace("Hunter2", "Hunter3"), mode)
+    said = desk.reprise("resume", "work", status=75)
+    assert "changed" in said and ("Hunter" in said) == is_shown
+    desk.reprise("resume", "work", "--adopt", "--yes", status=75)
+    desk.reprise("resume", "work", "--approve=go")
+    assert ("Hunter" in desk.reprise("history", "work", "--events", "--json")) == is_shown
+
+
+def test_the_private_script_of_a_secret_is_on_no_command_line(desk):
+    seen = desk.runbooks / "seen"
+    save(desk, "key.sh", f"#!/bin/sh\ncat /proc/$$/cmdline > {seen}\necho Hunter2\n", 0o600)
+    desk.write("work", 'secret key from command file "key.sh" step s { check `echo "$key" > got` }')
+    desk.run()
+    assert (desk.runbooks / "got").read_text() == "Hunter2\n"
+    assert "/bin/sh" in seen.read_text() and "Hunter2" not in seen.read_text()
+
+
+def test_a_file_that_has_become_private_hides_its_old_text_too(desk):
+    save(desk, "lib.sh", "word=Hunter2\n", 0o644)
+    steps = 'step go { confirm "Go?" } step s { check `open; test "$word"` }'
+    desk.write("work", 'shell from file "lib.sh" shell `open() { : public; }` ' + steps)
+    desk.run(status=75)
+    save(desk, "lib.sh", "word=Hunter3\n", 0o600)
+    said = desk.reprise("resume", "work", status=75)
+    assert "changed" in said and "Hunter" not in said
+
+
+def test_a_mistake_in_a_private_script_is_not_quoted(desk):
+    save(desk, "act.sh", "login Hunter2 $unknown\n", 0o600)
+    desk.write("work", 'step s { check file "act.sh" }')
+    said = desk.reprise("check", "work", status=65)
+    assert "act.sh:1" in said and "Hunter2" not in said
+
+
+def test_a_file_that_is_made_from_private_code_is_as_private(desk):
+    save(desk, "conf", SETTINGS, 0o600)
+    save(desk, "lib.sh", "export WORD=Hunter2\nshow() {\n  echo Hunter2\n}\n", 0o640)
+    save(desk, "print.sh", "echo Hunter2\n", 0o600)
+    cases = [
+        ('`echo "$conf"`', 0o600),
+        ('`echo "$WORD"`', 0o640),
+        ("`outer`", 0o640),
+        ('`echo "$login"`', 0o600),
+        ('file "print.sh"', 0o600),
+        ("`other`", 0o644),
+        ('`echo "$conf"` mode "0644"', 0o644),
+    ]
+    copies = [save(desk, f"copy{n}", "old", 0o644) for n in range(len(cases))]
+    desk.write(
+        "work",
+        'shell conf from file "conf" shell from file "lib.sh"\n'
+        'shell ```\nouter() { show; }\nother() { echo open; }\nlogin="app:$conf"\n```\n'
+        + "\n".join(
+            f'step s{n} {{ write "{copies[n]}" {{ content {code} }} }}'
+            for n, (code, _) in enumerate(cases)
+        ),
+    )
+    said = desk.reprise("plan", "work")
+    assert "+***" in said and "Hunter2" not in said
+    desk.run()
+    assert [stat.S_IMODE(copy.stat().st_mode) for copy in copies] == [mode for _, mode in cases]
+
+
 @pytest.mark.parametrize(
     "source", ["input db_passwords: list", 'step q { ask db_passwords: string "Which?" }']
 )

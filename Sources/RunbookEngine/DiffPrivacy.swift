@@ -25,7 +25,8 @@ struct DiffPrivacy {
     switch step.action {
     case .setLine(_, let text, _, _, _)?: (source, texts) = (.likeTheFile, [text])
     case .editLines(_, let edits, _, _)?: (source, texts) = (.likeTheFile, edits.compactMap(\.text))
-    case .write(_, .code, _, _)?: (source, texts) = (.likeTheFile, [])
+    case .write(_, .code, _, _)?:
+      (source, texts) = (Source(mode: step.sourceMode) == .few ? .few : .likeTheFile, [])
     default: (source, texts) = (Source(mode: mode ?? step.sourceMode), [])
     }
     spelledOut = Set(

@@ -97,10 +97,14 @@ package struct SecretReading: SecretReader {
     _ name: String, _ code: Code, variables: [String]
   ) async throws(SecretProblem) -> [UInt8] {
     let seconds = patience
+    let text: String = StrictPipelines.rewriting(code.text)
+    // Every user can read a command line.
+    let (script, environment): (String, [String: String]) =
+      code.isPrivate == true ? (#"eval "unset reprise_code;$reprise_code""#, ["reprise_code": text]) : (text, [:])
     let ended = await blocking {
       Result { () throws(Program.Failure) in
         try Program.run(
-          "/usr/bin/env", variables + ["/bin/sh", "-euc", StrictPipelines.rewriting(code.text)], seconds: seconds)
+          "/usr/bin/env", variables + ["/bin/sh", "-euc", script], environment: environment, seconds: seconds)
       }
     }
     switch ended {

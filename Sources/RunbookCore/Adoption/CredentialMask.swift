@@ -68,8 +68,8 @@ extension Adoption {
       if case .command(let code) = secret.source { sources[code.origin.file] != nil } else { true }
     }
     var shown = withoutPrivateContent
-    shown.plan.secrets = plan.secrets.filter(isOfRunbook)
-    shown.plan.receivers = plan.receivers?.filter {
+    shown.plan.secrets = shown.plan.secrets.filter(isOfRunbook)
+    shown.plan.receivers = shown.plan.receivers?.filter {
       sources[$0.origin.file] != nil && $0.secrets.allSatisfy(isOfRunbook)
     }
     return shown

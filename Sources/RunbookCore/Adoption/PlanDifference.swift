@@ -80,8 +80,9 @@ package struct PlanDifference: Hashable, Sendable {
       $0.before != nil && $0.after != nil && shown.insert($0).inserted && ($0.name != "shell" || !showsShell)
     }
     let masks = [CredentialMask(old, oldBinding), CredentialMask(new, newBinding)]
-    around = around.map { $0.masked(by: masks) }
-    changed = changed.map { Change(step: $0.step, parts: $0.parts.map { $0.masked(by: masks) }) }
+    let withoutPrivateCode = PrivateCodeMask(from: old, to: new)
+    around = around.map { withoutPrivateCode($0).masked(by: masks) }
+    changed = changed.map { Change(step: $0.step, parts: $0.parts.map { withoutPrivateCode($0).masked(by: masks) }) }
   }
 
   /// Whether phases were put around the step, or taken away.

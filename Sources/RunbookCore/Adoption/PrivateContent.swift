@@ -31,15 +31,23 @@ extension Adoption {
   var withoutPrivateContent: Adoption {
     var shown: Adoption = self
     var contents: [PrivateContent] = []
-    shown.plan = plan.mapSteps { step in
+    shown.plan = plan.withoutPrivateCode.mapSteps { step in
       guard let content = PrivateContent(of: step) else { return step }
       contents.append(content)
       var masked: Step = step
       masked.action = content.maskedAction
       return masked
     }
-    shown.sources = sources.mapValues { source in
-      contents.contains { $0.mayCome(from: source) } ? CredentialMask.hidden : source
+    // The paths of the sources begin in the directory from which the runbook was compiled.
+    let paths: [String] =
+      plan.privateCodes.compactMap(\.file)
+      + plan.environments.flatMap { $0.privateShell ?? [] }.map(\.file)
+    let names: Set<Substring?> = Set(paths.map { $0.split(separator: "/").last })
+    for (path, source) in sources
+    where names.contains(path.split(separator: "/").last)
+      || contents.contains(where: { $0.mayCome(from: source) })
+    {
+      shown.sources[path] = CredentialMask.hidden
     }
     return shown
   }

@@ -19,7 +19,7 @@ struct StepContents {
       "userEnvironment",
     ],
     ObjectIdentifier(Check.self): ["text", "remedy"],
-    ObjectIdentifier(Code.self): ["file"],
+    ObjectIdentifier(Code.self): ["file", "isPrivate"],
   ]
 
   private mutating func visit(_ value: Any, at path: String) {

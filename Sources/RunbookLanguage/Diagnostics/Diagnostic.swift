@@ -53,7 +53,7 @@ package struct Place: Sendable {
   package init(_ file: SourceFile, _ range: SourceRange, isQuoted: Bool = true) {
     self.file = file
     self.range = range
-    self.isQuoted = isQuoted
+    self.isQuoted = isQuoted && !(file.isScript && file.isPrivate)
   }
 }
 

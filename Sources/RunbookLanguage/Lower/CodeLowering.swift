@@ -11,6 +11,7 @@ struct CodeLowering: FilePass {
       codeFiles.withCode(at: path) { lowerText($0, context) } ?? Code(text: "", origin: origin)
     code.origin = origin
     code.file = path.literal
+    if code.file.flatMap(codeFiles.file)?.isPrivate == true { code.isPrivate = true }
     return code
   }
 

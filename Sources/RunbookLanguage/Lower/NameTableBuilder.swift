@@ -25,6 +25,13 @@ struct NameTableBuilder: FilePass {
     }
     if !library.directories.isEmpty { table.shellDirectories = library.directories }
     if table.shell.isEmpty { return table }
+    if !library.privateParts.isEmpty {
+      let start: Int = table.shell.utf8.count - library.text.utf8.count
+      table.privateShell = library.privateParts.map {
+        PrivateShell(
+          file: $0.file, range: (start + $0.range.lowerBound)..<(start + $0.range.upperBound))
+      }
+    }
     var callers: [String: [String]] = [:]
     for name in library.directories.keys { callers[name] = library.callers(of: name) }
     for (name, meaning) in table.meanings {

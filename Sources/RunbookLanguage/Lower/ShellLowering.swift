@@ -13,7 +13,7 @@ struct ShellLowering: FilePass {
       if let shell = ShellCode.shell(of: code.text), !["sh", "dash", "ash"].contains(shell) {
         library.noteDialect(shell, at: place)
       }
-      add(code)
+      add(code, from: path.literal.flatMap(codeFiles.file))
       return true
     }
     if isShell != true { library.noteMissingCode() }
@@ -27,7 +27,7 @@ struct ShellLowering: FilePass {
   /// `shell NAME from file "PATH"`
   func addText(_ name: Name, from path: StringSyntax) {
     checkVariable(name)
-    library.add(variable: name.text, bytes: codeFiles.text(at: path)?.bytes ?? [])
+    library.add(variable: name.text, from: codeFiles.text(at: path))
   }
 
   /// `shell NAME from directory "PATH"`
@@ -94,10 +94,10 @@ struct ShellLowering: FilePass {
     }
   }
 
-  private func add(_ code: CodeSyntax) {
+  private func add(_ code: CodeSyntax, from file: SourceFile? = nil) {
     guard !code.isDamaged else { return }
     let shell = ShellCode(code.text, wantsCommands: true)
-    library.add(code.text, shell)
+    library.add(code.text, shell, from: file)
     for function in shell.functions { addFunction(function, of: shell, code) }
     if ShellCode.interpreter(of: code.text).isShell { checkOutside(shell, code) }
     _ = codeLowering.lower(code, .init(role: .shell))

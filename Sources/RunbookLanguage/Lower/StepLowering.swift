@@ -66,6 +66,11 @@ struct StepLowering: FilePass {
     if case .write(let write)? = syntax.action, case .file(let path, _)? = write.content {
       step.sourceMode = path.literal.flatMap(loader.text)?.privateMode
     }
+    if case .write(_, .code(let code), _, _)? = action {
+      let own: Int? = code.file.flatMap(codeFiles.file)?.privateMode
+      let used: Int? = code.isShell ? library.privateNames.mode(of: code.text) : nil
+      step.sourceMode = (own ?? used).map { $0 & (used ?? $0) }
+    }
     if syntax.rollbackAtEnd != nil { step.isUndoneAtEnd = true }
     if syntax.rollbackAnytime != nil { step.isUndoneAnytime = true }
     step.apply = syntax.apply.map {

@@ -43,7 +43,7 @@ struct CodeDirectories: FilePass {
           code: .notUTF8, message: "`\(name)` is not UTF-8 text",
           help: "save it as UTF-8; copy a binary to the host with `upload`")
       }
-      if hidden == nil, file.privateMode.map({ $0 & 0o004 == 0 }) == true { hidden = name }
+      if hidden == nil, file.isPrivate { hidden = name }
       files.append(CodeDirectory.File(path: path, text: Self.script(text, at: path) ?? text))
     }
     if let hidden {

@@ -33,13 +33,18 @@ struct CodeFiles: FilePass {
     return scope.reporter.within(script, namedAt: path.range) { body(code) }
   }
 
+  /// The file as it has been loaded; nil if it could not be.
+  func file(named path: String) -> SourceFile? {
+    loader.text(path.hasPrefix("./") ? String(path.dropFirst(2)) : path)
+  }
+
   /// Reads a text file, or reports why it can't be used and returns nil.
   func text(at path: StringSyntax) -> SourceFile? {
     guard let name = valueLowering.plainText(path), name != "?" else {
       symbols.noteMissingCode()
       return nil
     }
-    guard let file = loader.text(name.hasPrefix("./") ? String(name.dropFirst(2)) : name) else {
+    guard let file = self.file(named: name) else {
       return reject(
         path, .missingFile, "can't be read",
         help: "a relative path starts from the runbook's directory")

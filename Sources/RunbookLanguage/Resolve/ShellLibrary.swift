@@ -4,6 +4,9 @@ import RunbookPlan
 final class ShellLibrary {
   /// All the code, the site's first.
   private(set) var text: String = ""
+  /// The stretches of `text` that others may not read.
+  private(set) var privateParts: [PrivateShell] = []
+  private(set) var privateNames: PrivateNames = PrivateNames()
   private(set) var assigned: Set<String> = []
   /// The variables that hold the text of a file.
   private(set) var textNames: [String] = []
@@ -30,6 +33,8 @@ final class ShellLibrary {
   init(inheriting site: ShellLibrary?) {
     guard let site else { return }
     text = site.text
+    privateParts = site.privateParts
+    privateNames = site.privateNames
     dialects = site.dialects
     bashUse = site.bashUse
     textNames = site.textNames
@@ -43,20 +48,32 @@ final class ShellLibrary {
     takesSecret = site.takesSecret
   }
 
-  func add(_ code: String, _ shell: ShellCode) {
-    text += (text.isEmpty ? "" : "\n") + code
+  func add(_ code: String, _ shell: ShellCode, from file: SourceFile?) {
+    append(code, from: file)
+    privateNames.add(code, mode: file?.privateMode)
     assigned.formUnion(shell.assigned)
     if shell.setsAnything { setsAnything = true }
     addWords(of: shell, code)
   }
 
   /// Adds a variable with literal text. Its words are data: they mention no name.
-  func add(variable name: String, bytes: [UInt8]) {
-    let quoted = bytes.split(separator: UInt8(ascii: "'"), omittingEmptySubsequences: false)
-      .map { String(decoding: $0, as: UTF8.self) }.joined(separator: #"'\''"#)
-    text += (text.isEmpty ? "" : "\n") + "\(name)='\(quoted)'"
+  func add(variable name: String, from file: SourceFile?) {
+    let quoted = (file?.bytes ?? []).split(
+      separator: UInt8(ascii: "'"), omittingEmptySubsequences: false
+    )
+    .map { String(decoding: $0, as: UTF8.self) }.joined(separator: #"'\''"#)
+    append("\(name)='\(quoted)'", from: file)
+    privateNames.add(variable: name, mode: file?.privateMode)
     assigned.insert(name)
     textNames.append(name)
+  }
+
+  private func append(_ code: String, from file: SourceFile?) {
+    text += (text.isEmpty ? "" : "\n") + code
+    guard let file, file.isPrivate else { return }
+    let end: Int = text.utf8.count
+    let name: String = file.name.split(separator: "/").last.map(String.init) ?? file.name
+    privateParts.append(PrivateShell(file: name, range: (end - code.utf8.count)..<end))
   }
 
   func add(directory name: String, mark: String) {

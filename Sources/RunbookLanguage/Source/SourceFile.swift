@@ -15,6 +15,8 @@ package final class SourceFile: Sendable {
   package let isScript: Bool
   /// The file's permissions, if its group or others can't read it.
   package let privateMode: Int?
+  /// Whether others can't read it.
+  var isPrivate: Bool { privateMode.map { $0 & 0o004 == 0 } ?? false }
 
   package init(name: String, bytes: [UInt8], isScript: Bool = false, mode: Int = 0o644) {
     privateMode = mode & 0o044 == 0o044 ? nil : mode & 0o777

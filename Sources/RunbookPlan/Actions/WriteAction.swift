@@ -22,7 +22,9 @@ struct WriteAction: ActionKind {
 
   func values(_ context: ActionContext) -> [String: String] {
     let hasSecret = code.map(context.mentionsSecret) ?? false
-    let inherited = context.sourceMode.map(FileDestination.restriction)
+    let inherited = context.sourceMode.map {
+      FileDestination.restriction(by: hasSecret ? $0 & 0o770 : $0)
+    }
     var values = destination.values(context, restriction: inherited ?? (hasSecret ? "o-rwx" : ""))
     if inherited != nil { values["reprise_local"] = "its source" }
     if code != nil { values["reprise_is_printed"] = "yes" }

@@ -77,6 +77,8 @@ package struct Code: Codable, Hashable, Sendable {
   package var origin: Origin
   /// The path in `file "PATH"`; nil for code in backticks.
   package var file: String?
+  /// True if others may not read that file.
+  package var isPrivate: Bool?
 
   package init(
     text: String, interpreter: String? = nil, isShell: Bool = true, origin: Origin,

@@ -25,6 +25,8 @@ package struct NameTable: Codable, Hashable, Sendable {
   package var shellTexts: [String]?
   /// The variables that `shell NAME from directory` declares, each with its `CodeDirectory.mark`.
   package var shellDirectories: [String: String]?
+  /// In the order of `shell`.
+  package var privateShell: [PrivateShell]?
 
   package init(
     meanings: [String: Meaning] = [:], shell: String = "", shellCallers: [String: [String]]? = nil,

@@ -38,7 +38,7 @@ package struct Step: Codable, Hashable, Sendable {
   package var validate: Code?
   /// `parents`: the mode of the directories that a `write` or `upload` creates above its path.
   package var parentsMode: String?
-  /// The permissions of the source of `content from file`, if its group or others can't read it.
+  /// The permissions of the local files that its `content` comes from, if their group or others can't read them.
   package var sourceMode: Int?
   /// `rollback { check … }` of an action that undoes itself.
   package var builtInRollbackChecks: [Check]?

@@ -49,7 +49,7 @@ struct CheckText {
   /// unit, pg_isready 2. Nil if the check gave an answer, or is not a one-line command.
   static func translation(_ check: Check, _ answer: ProbeAnswer) -> (line: String, ending: String)? {
     guard answer.answer == .cannotTell, !answer.timedOut, case .code(let code, let says) = check.subject,
-      ((says == nil ? 2 : 1)...125).contains(answer.status), code.isShell,
+      ((says == nil ? 2 : 1)...125).contains(answer.status), code.isShell, code.isPrivate != true,
       !code.text.contains("\n"), !code.text.contains("exit ")
     else { return nil }
     let keyword: String

@@ -11,7 +11,7 @@ package struct RollbackCode {
     guard let pass = UndoPlan(of: id, in: state).passes.first,
       case .code(let code, _) = pass.step.rollback
     else { return }
-    let all = code.text.split(separator: "\n").map { Printable.text(String($0)) }
+    let all = code.shownText.split(separator: "\n").map { Printable.text(String($0)) }
     lines = Array(all.prefix(Self.mostLines))
     if all.count > lines.count { lines.append("… (the rest is at \(code.origin.place))") }
     let (words, columns) = (

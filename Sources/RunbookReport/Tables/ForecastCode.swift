@@ -20,6 +20,11 @@ struct ForecastCode {
 
   private static let shortLines: Int = 10
 
+  private init(role: Role, code: Code) {
+    self.role = role
+    self.code = code.shown
+  }
+
   /// In the order in which they can run.
   static func pieces(of step: Step) -> [ForecastCode] {
     func listed(_ role: Role, _ codes: [Code?]) -> [ForecastCode] {
@@ -52,7 +57,7 @@ struct ForecastCode {
     var pieces: [ForecastCode] = []
     for secret in plan.allSecrets {
       guard case .command(let code) = secret.source else { continue }
-      if !pieces.contains(where: { $0.code == code }) {
+      if !pieces.contains(where: { $0.code == code.shown }) {
         pieces.append(ForecastCode(role: .secret, code: code))
       }
     }
@@ -68,7 +73,7 @@ struct ForecastCode {
 
   /// Each scope's declarations begin with those of the site, which are listed once.
   private static func libraries(of plan: Plan) -> [String] {
-    let texts: [[Substring]] = plan.environments.map(\.shell).withoutRepeats.map {
+    let texts: [[Substring]] = plan.environments.map(\.shownShell).withoutRepeats.map {
       $0.split(separator: "\n", omittingEmptySubsequences: false)
     }
     guard let first = texts.first else { return [] }

@@ -28,13 +28,13 @@ enum StepPage {
 
   private static func definition(_ step: Step, _ words: ReportWords) -> Markup {
     var items: [(term: String, value: Markup)] = []
-    if let code = step.action?.code { items.append(("Action", "<pre>\(code.text)</pre>")) }
+    if let code = step.action?.code { items.append(("Action", "<pre>\(code.shownText)</pre>")) }
     for check in step.checks {
       items.append((words("Check", "Contrôle"), "<code>\(check.text)</code>"))
     }
     let rollback = words("Rollback", "Retour arrière")
     if case .code(let code, _) = step.rollback {
-      items.append((rollback, "<pre>\(code.text)</pre>"))
+      items.append((rollback, "<pre>\(code.shownText)</pre>"))
     }
     if let reason = step.reasonForNoRollback {
       items.append((rollback, "\(words("none", "aucun"))\(words.colon) \(reason)"))
