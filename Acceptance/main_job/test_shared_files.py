@@ -118,6 +118,31 @@ def test_an_edit_waits_for_the_lock_of_another_machine(scripts):
     assert contents(file) == {"file": "x\nb\na\n"}
 
 
+@pytest.mark.parametrize("scripts", SHELLS, indirect=True)
+def test_an_edit_that_ends_just_before_the_lock_is_made_keeps_its_line_and_mode(scripts):
+    file = prepare(scripts.directory, "x\n")
+    other = f"(umask 077; echo b > {file}.new); mv {file}.new {file}"
+    scripts.call(f'ln() {{ {other}; command ln "$@"; }}; {SET}', path=file, edits=[edit("a")])
+    assert (file.read_text(), file.stat().st_mode & 0o777) == ("b\na\n", 0o600)
+    scripts.call(f"{COMPARE}; {UNDO}", path=file)
+    assert (file.read_text(), file.stat().st_mode & 0o777) == ("b\n", 0o600)
+    assert not list(scripts.directory.glob("a/**/replaced"))
+
+
+@pytest.mark.parametrize("scripts", SHELLS, indirect=True)
+def test_edits_take_turns_on_a_filesystem_without_links(scripts):
+    file = prepare(scripts.directory, "x\n")
+    share = 'ln() { echo "ln: Operation not supported" >&2; false; }; sleep() { [ "$1" = 1 ]; }'
+    other = f"host=b HOME={scripts.directory}/b reprise_mark=other"
+    held = "reprise_lock_store make; reprise_target; reprise_in_turn meanwhile"
+    meanwhile = f"meanwhile() {{ {other}; {SET}; }}"
+    said = scripts.call(f"{share}; {meanwhile}; {held}", path=file, edits=[edit("b")], status=1)
+    assert "has been locked for a minute by t1@a" in said
+    scripts.call(f"{share}; reprise_end_turn() {{ :; }}; {SET}", path=file, edits=[edit("a")])
+    scripts.call(f"{share}; {SET}", "b", path=file, edits=[edit("b")])
+    assert contents(file) == {"file": "x\na\nb\n"}
+
+
 def test_a_lock_that_is_never_released_fails_the_edit(tmp_path):
     file = prepare(tmp_path, "x\n")
     file.with_name(".reprise-lock.file").symlink_to("an action elsewhere")
@@ -232,6 +257,7 @@ def test_the_same_line_in_another_section_is_not_the_steps(scripts):
 
 def test_a_record_without_the_edited_version_is_taken_back(scripts):
     file = prepare(scripts.directory, "k=0\n")
+    file = file.rename(file.with_name("sshd_config"))
     scripts.call(SET, path=file, edits=[edit("k=1", "^k=")])
     (edited,) = scripts.directory.glob("a/**/edited")
     assert edited.stat().st_mode & 0o077 == 0

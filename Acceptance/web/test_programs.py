@@ -54,7 +54,7 @@ class Programs(unittest.TestCase):
         self.expect_at_most(14, WRITE)
 
     def test_a_line(self):
-        self.expect_at_most(33, 'write "FILE" { line "new" matching "old" }')
+        self.expect_at_most(24, 'write "FILE" { line "new" matching "old" }')
 
     @unittest.skipUnless(os.getuid() == 0 and shutil.which("sudo"), "needs root and sudo")
     def test_a_write_through_sudo(self):

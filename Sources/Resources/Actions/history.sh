@@ -14,7 +14,7 @@
 #      had              there was a file: where was/NAME is missing, somebody has removed it
 #      left             a line for each state in which the change has left the file
 #      edits, rights    for line edits: reprise_edits, and the step's mode and owner, to repeat them on another version
-#      edited           for line edits: what they made of was/NAME. It counts only if `left` has its checksum, and may be missing
+#      edited           for edits of sshd's files: what they made of was/NAME. It counts only if `left` has its checksum, and may be missing
 #      place            for line edits: identifies the file's directory, which other hosts may share. Missing before 2.0
 #      spare            the path of a copy of was/NAME beside the file, if only the file is on a volume
 #      inode            of the file's directory, if another user could swap that
@@ -144,8 +144,12 @@ reprise_record() {
   reprise_complete_record "./$_name"
 }
 
-# Copies the file $1 into the record $2. Repeating the edits may give another result, since sshd's other files have a say.
-reprise_keep_edited() { (umask 077 && cat -- "$1" > "$2/edited") 2> /dev/null || rm -f -- "$2/edited"; }
+# Copies the file $1 into the record $2 if repeating the edits may give another result, since sshd's other files have a say.
+reprise_keep_edited() {
+  case $_path in
+    */sshd_config | */sshd_config.d/*.conf) (umask 077 && cat -- "$1" > "$2/edited") 2> /dev/null || rm -f -- "$2/edited" ;;
+  esac
+}
 
 # Writes the rest of the record _kept, for a change from _state to _left, which the file $1 is in.
 reprise_complete_record() {
@@ -155,7 +159,8 @@ reprise_complete_record() {
     printf '%s\n' "$reprise_edits" > "$_kept/edits"
     printf '%s\n' "$reprise_mode" "$reprise_owner" > "$_kept/rights"
     reprise_keep_edited "$1" "$_kept"
-    reprise_find_place
+    _place=${_edit_place-}
+    [ -n "$_place" ] || reprise_find_place
     echo "$_place" > "$_kept/place"
   fi
   reprise_record_directory "$_parent"

@@ -4,7 +4,7 @@
 # In:  reprise_edit_count   the number of edits in reprise_edits
 #      reprise_creates      not empty if a missing file counts as an empty one
 
-# shellcheck disable=SC2154 # `_path`, `_file` and `reprise_…` come from the others and the engine
+# shellcheck disable=SC2154,SC3013 # `_path`, `_file` and `reprise_…` come from the others and the engine; all shells have -ef
 
 # Sets _source to a name for the file that no other user can redirect.
 reprise_open_source() {
@@ -16,7 +16,7 @@ reprise_open_source() {
   fi
   reprise_regular "$_file"
   _source=$_file
-  if reprise_is_swappable "$_parent" "$_name"; then
+  if [ -z "${_is_plain-}" ] && reprise_is_swappable "$_parent" "$_name"; then
     exec 8< "$_file"
     _source=/proc/self/fd/8
     [ "$(readlink "$_source")" = "$_path" ] || reprise_refuse "$_path was swapped"
@@ -39,6 +39,28 @@ reprise_set_line() {
   # The lock names the store, which a host without `flock` has not looked for yet.
   [ -n "${_store-}" ] || reprise_find_store make
   if [ -n "${reprise_parents-}" ]; then reprise_make_parents; fi
-  reprise_target
-  reprise_in_turn reprise_write
+  _examined=/dev/null
+  if [ -f "$reprise_path" ] && [ -r "$reprise_path" ]; then _examined=$reprise_path; fi
+  reprise_write_in_turn 8< "$_examined"
+}
+
+# The test for the short path also shows that the lock can be made safely, which saves examining the directory twice.
+reprise_write_in_turn() {
+  if reprise_is_plain; then
+    _is_plain=yes
+    reprise_in_turn reprise_write_examined
+  else
+    reprise_target
+    reprise_in_turn reprise_write_any
+  fi
+}
+
+# Descriptor 8 is the file as it was before that test. Another edit may have replaced it since.
+reprise_write_examined() {
+  if [ -z "$_waited_for" ] && { [ /proc/self/fd/8 -ef "./$_name" ] || { [ -z "$_before" ] && ! reprise_any_exists "./$_name"; }; }; then
+    reprise_write_plain
+  else
+    _is_plain=
+    reprise_write
+  fi
 }
