@@ -175,9 +175,32 @@ reprise_must_stay() {
   done
 }
 
+# Sets lifetime for files at the path $1: 0 if a reboot removes them, 1 if their age does, and otherwise 2.
+reprise_find_lifetime() {
+  reprise_nearest "$1"
+  case $(stat -f -c %T -- "$nearest" 2> /dev/null):$1/ in
+    tmpfs:* | ramfs:* | *:/tmp/*) lifetime=0 ;;
+    *:/var/tmp/*) lifetime=1 ;;
+    *) lifetime=2 ;;
+  esac
+}
+
+# The stash is the only copy of its files, so the host must keep it as long as it would have kept them.
+reprise_require_lasting_place() {
+  reprise_find_lifetime "$place"
+  [ "$lifetime" -lt 2 ] || return 0
+  set -- "$lifetime"
+  reprise_find_lifetime "$directory"
+  [ "$lifetime" -gt "$1" ] || return 0
+  echo "refused: a host may empty ${place%/*} by itself, and the files of $directory would be lost;" \
+    'choose a directory on a disk, outside /tmp and /var/tmp, with: to "DIR"' >&2
+  exit 64
+}
+
 reprise_check() {
   [ -d "$directory" ] || return 0
   reprise_spare_login
+  reprise_require_lasting_place
   reprise_open_stash
   [ -z "$is_inside" ] || return 0
   here=$(reprise_device "$directory")
@@ -482,6 +505,7 @@ reprise_foresee_one() {
     exit 66
   fi
   reprise_spare_login
+  reprise_require_lasting_place
   reprise_with "$way" reprise_must_stay
   reprise_may_stash || exit 64
 }
