@@ -58,12 +58,26 @@ def test_each_host_takes_back_its_own_lines(scripts, old, edits, after_first):
     assert contents(file) == before
 
 
-def test_a_section_stays_for_the_lines_of_others(scripts):
+def test_a_section_stays_only_for_the_lines_of_others(scripts):
     file = prepare(scripts.directory, "[main]\nk=0\n")
     for host in "ab":
         scripts.call(SET, host, path=file, edits=[edit(f"{host}=1", section="members")])
     scripts.call(f"{COMPARE}; {UNDO}", "a", path=file)
     assert file.read_text() == "[main]\nk=0\n\n[members]\nb=1\n"
+    scripts.call(f"{COMPARE}; {UNDO}", "b", path=file)
+    assert contents(file) == {"file": "[main]\nk=0\n"}
+
+
+@pytest.mark.parametrize("old", [None, "x\n", "x\nMatch User ada\n"])
+def test_a_match_block_goes_with_its_last_line_if_it_is_new(scripts, old):
+    file = prepare(scripts.directory, old)
+    before = contents(file)
+    for host in "ab":
+        edits = [edit("Match User ada"), edit(f"  AcceptEnv {host}")]
+        scripts.call(SET, host, path=file, edits=edits, creates="yes")
+    for host in "ab":
+        scripts.call(f"{COMPARE}; {UNDO}", host, path=file)
+    assert contents(file) == before
 
 
 def test_a_replaced_line_comes_back_in_its_place(scripts):
@@ -237,13 +251,40 @@ def test_a_removed_line_whose_place_is_in_doubt_needs_a_decision(scripts, old, c
     assert file.read_text() == decided
 
 
-def test_hosts_put_back_their_neighbouring_lines_without_a_decision(scripts):
-    file = prepare(scripts.directory, "top\nrule a\nrule b\nend\n")
-    for host in "ba":
-        scripts.call(SET, host, path=file, edits=[edit(f"rule {host}", verb="remove")])
-    for host in "ba":
+@pytest.mark.parametrize(
+    ("old", "removing", "undoing"),
+    [
+        ("top\nrule a\nrule b\nend\n", "ba", "ba"),
+        ("top\nrule a\nrule b\nend\n", "ab", "ab"),
+        ("rule a\r\nrule b\r\nrule c\r\n", "bac", "bca"),
+        ("1 b\n2 a\n3 b\n4 c\n5 a\nend\n", "acb", "acb"),
+    ],
+)
+def test_hosts_put_back_their_neighbouring_lines_in_order(scripts, old, removing, undoing):
+    file = prepare(scripts.directory, old)
+    for host in removing:
+        scripts.call(SET, host, path=file, edits=[edit("", f" {host}", verb="remove")])
+    for host in undoing:
         scripts.call(f"{COMPARE}; {UNDO}", host, path=file)
-    assert file.read_text() == "top\nrule a\nrule b\nend\n"
+    assert contents(file) == {"file": old}
+
+
+def test_the_note_about_the_order_is_as_private_as_the_file(scripts):
+    file = prepare(scripts.directory, "first\nsecond\n")
+    file.chmod(0o600)
+    for host, line in [("a", "first"), ("b", "second")]:
+        scripts.call(SET, host, path=file, edits=[edit(line, verb="remove")])
+    scripts.call(f"{COMPARE}; {UNDO}", "a", path=file)
+    assert [entry.stat().st_mode & 0o777 for entry in file.parent.iterdir()] == [0o600, 0o600]
+    scripts.call(f"{COMPARE}; {UNDO}", "b", path=file)
+    assert contents(file) == {"file": "first\nsecond\n"}
+
+
+def test_a_new_line_in_the_place_of_a_hosts_own_needs_a_decision(scripts):
+    file = prepare(scripts.directory, "top\nallow a\nend\n")
+    scripts.call(SET, path=file, edits=[edit("allow a", verb="remove")])
+    file.write_text("top\nreject all\nend\n")
+    assert "was changed" in scripts.call(COMPARE, path=file, status=1)
 
 
 def test_the_same_line_in_another_section_is_not_the_steps(scripts):

@@ -8,6 +8,10 @@
 #      found      the version to take the lines from, which `result` then holds without them
 #      edited     `found`, in which the step's lines that were gone are set again
 #      lost       those lines, each after the line that opens its block
+#      heard      the note of earlier rollbacks (undo.sh), and
+#      told       what this one adds to it. An entry has two lines: `<` or `>` with a missing line, and then the line that has come back
+#                 below or above it; or `+` with the line that opens a block for the lines of others, and then `blank` if an empty
+#                 line was added with that
 
 # shellcheck disable=SC2154,SC2034,SC2030,SC2031 # variables are shared with the other files
 
@@ -44,10 +48,22 @@ reprise_try_edits() (
 reprise_merge() {
   rm -rf -- "$_merge/found"
   cp -a -- "$1" "$_merge/found" && [ ! -L "$_merge/found" ] && [ -f "$_merge/found" ] || return 1
+  # In this order, since another host may be replacing first the note and then the file.
+  reprise_hear_note
   cat -- "$_merge/found" > "$_merge/edited" && reprise_take_back "$_merge/found" '' || return 1
   if [ ! -s "$_merge/lost" ] || reprise_is_taken_back; then return 0; fi
   reprise_try_edits "$(reprise_list_lost_edits)" "$_merge/found" > "$_merge/edited" || cat -- "$_merge/found" > "$_merge/edited" || return 1
   if reprise_has_replaced_sibling; then reprise_take_back "$_merge/found" only-own; else reprise_take_back "$_merge/edited" anywhere; fi
+}
+
+# Makes `heard`. The note counts only if it has the file's owner: its text is passed on with the file's permissions.
+reprise_hear_note() {
+  reprise_name_note
+  rm -rf -- "$_merge/heard"
+  if [ -f "$_parent/$_note_name" ] && cp -a -- "$_parent/$_note_name" "$_merge/heard" && [ ! -L "$_merge/heard" ] &&
+    [ -f "$_merge/heard" ] && [ "$(stat -c %u -- "$_merge/heard")" = "$(stat -c %u -- "$_merge/found")" ]; then return 0; fi
+  rm -rf -- "$_merge/heard"
+  : > "$_merge/heard"
 }
 
 # An interrupted action or rollback may not have left the step's lines in the file.
@@ -165,19 +181,26 @@ reprise_resume_from() {
 # In the awk program, the files are 1 (old), 2 (new) and 3. A block is a section or a `Match` block.
 #   id          a line with the one that opens its block: the same text in another block is another line
 #   align       sets to[n] to the line of the file b that is the line n of `new`. It goes by lines that are unique in both
-#   isOpening   whether the line begins a block. It stays while others have lines in that
+#   isOpening   whether the line begins a block
 #   undo        takes back one change: the lines from..upTo of `new` have replaced first..last of `old`
 #               A block that comes back goes below the lines of others, so that it does not take them in
-#   hasStranger whether the gap that removed lines have left holds a line of others, which may belong above or below them
-#   isPerHost   whether an edit removes a line by the host's name. Its neighbours are then other hosts' lines, in no order
+#   findGap     sets top and bottom to the known lines around the change from..upTo
+#   narrowGap   moves them to the lines between which the note puts the line n of `old`
+#   hasStranger whether the gap holds a line of others, which may belong above or below the removed lines
+#   isPerHost   whether an edit removes a line by the host's name, and strangers may be the new lines of other hosts. After the
+#               comparison they count as such, since restoring the whole file would remove them
+#   tellOrder   notes on which side of the line n of `old` the missing lines stand, going from the line m of `new`. Their hosts have
+#               never seen it, if it was removed before them
+#   settleOpenings  keeps and notes a block that others use, and removes a noted one that nobody uses any more
 #   putBack     puts the lines first..last of `old` after the line `place`, or else into their own block
 reprise_take_back() {
   _is_in_doubt='' _verdict=0
   _later_edits=$(for _edit in $_later; do cat -- "${_kept%/*}/$_edit/edits"; done)
   : > "$_merge/lost"
+  : > "$_merge/told"
   for _version in "$_merge/old" "$_merge/new" "$1"; do
     cat -- "$_version" && printf '\n\001\n'
-  done | _kept=$_kept _later_edits=$_later_edits _host=${host-} LC_ALL=C awk -v mode="$2" '
+  done | _kept=$_kept _later_edits=$_later_edits _host=${host-} LC_ALL=C awk -v mode="$2" -v isComparing="${_is_comparing:+1}" '
     function bare(f, n, line) { line = text[f, n]; sub(/\r$/, "", line); return line "" }
     function id(f, n) { return block[f, n] "\n" bare(f, n) }
     function isUnique(b, line) { return line !~ /\n$/ && times[2, line] == 1 && times[b, line] == 1 }
@@ -207,7 +230,7 @@ reprise_take_back() {
       }
       return 0
     }
-    function undo(from, upTo, first, last, n, found, place, isLost) {
+    function undo(from, upTo, first, last, n, found, place, isLost, start, moved) {
       place = -1
       for (n = from; n <= upTo; n++) {
         found = n in now ? now[n] : findStray(2, n)
@@ -220,32 +243,49 @@ reprise_take_back() {
         if (place < 0 && n in now) place = found
       }
       if (first > last || isLost && mode == "only-own") return
-      if (from > upTo && hasStranger(from, isOpening(1, first)) && !isPerHost()) isInDoubt = 1
       if (place < 0 && !((from - 1) in now) && (upTo + 1) in now) place = now[upTo + 1] - 1
       for (n = from - 1; place < 0; n--) if (n in now) place = now[n]
       if (from > upTo && block[1, last] != block[1, first - 1] "") {
         while (place < size[3] && !((place + 1) in known) && !isOpening(3, place + 1)) place++
       }
-      putBack(place, first, last)
+      findGap(from, upTo)
+      for (start = n = first; n <= last; n++) {
+        narrowGap(n)
+        if (from > upTo && hasStranger(isOpening(1, first)) && !isPerHost()) isInDoubt = 1
+        moved = place < top ? top : place < bottom ? place : bottom - 1
+        if (moved != place) { putBack(place, start, n - 1); start = n; place = moved }
+        if (from > upTo || isRemoving) { tellOrder("<", n, from - 1, -1); tellOrder(">", n, upTo + 1, 1) }
+      }
+      putBack(place, start, last)
     }
-    function hasStranger(below, isAcrossBlocks, above, n) {
-      for (above = below - 1; !(above in now); above--) continue
-      while (!(below in now)) below++
-      for (n = now[above] + 1; n < now[below] && (isAcrossBlocks || !isOpening(3, n)); n++) {
+    function findGap(from, upTo) {
+      for (from--; !(from in now); from--) continue
+      for (upTo++; !(upTo in now); upTo++) continue
+      top = now[from]; gapEnd = now[upTo]
+    }
+    function narrowGap(n, m) {
+      for (m = top + 1; m < gapEnd; m++) if ((">" bare(1, n), bare(3, m)) in heard) top = m
+      for (bottom = top + 1; bottom < gapEnd && !(("<" bare(1, n), bare(3, bottom)) in heard); bottom++) continue
+    }
+    function tellOrder(side, n, m, step) {
+      for (; !(m in now); m += step) if (m in was && bare(2, m) != "") order[++orders] = side bare(2, m) "\n" bare(1, n)
+    }
+    function hasStranger(isAcrossBlocks, n) {
+      for (n = top + 1; n < bottom && (isAcrossBlocks || !isOpening(3, n)); n++) {
         if (!(n in known) && !isComment(n) && !index("\n" ENVIRON["_later_edits"] "\n", "\n" bare(3, n) "\n")) return 1
       }
       return 0
     }
     function words(line) { gsub(/[^A-Za-z0-9]+/, " ", line); return " " line " " }
-    function isPerHost(file, n, line, verb, isNamed) {
-      file = ENVIRON["_kept"] "/edits"
+    function isPerHost() { return isNamed && (isAdding || ENVIRON["_later_edits"] != "" || !isComparing) }
+    function readEdits(file, n, line, verb) {
       while ((getline line < file) > 0) {
-        if (++n % 4 == 1) verb = line
+        if (++n % 4 == 1) { verb = line; if (verb == "remove") isRemoving = 1; else isAdding = 1 }
         else if (verb == "remove" && ENVIRON["_host"] != "" && index(words(line), words(ENVIRON["_host"]))) isNamed = 1
       }
-      close(file)
-      return isNamed
     }
+    function readNote(file, first, second) { while ((getline first < file) > 0 && (getline second < file) > 0) heard[first, second] = 1 }
+    function tell(entry) { print entry > (ENVIRON["_kept"] "/merge/told") }
     function blockAfter(n) {
       while (n > 0 && (!isOpening(3, n) || n in gone)) n--
       return block[3, n] ""
@@ -266,11 +306,21 @@ reprise_take_back() {
     }
     function isOpening(f, n) { return bare(f, n) ~ /^[ \t]*(\[.*\][ \t]*([#;].*)?$|[Mm][Aa][Tt][Cc][Hh][ \t])/ }
     function isComment(n) { return bare(3, n) ~ /^[ \t]*([#;].*)?$/ }
-    function keepOpenings(n, isUsed) {
+    function settleOpenings(n, isUsed, isEmpty, hasBlank) {
+      isEmpty = 1
       for (n = size[3]; n > 0; n--) {
-        if (!isOpening(3, n)) { if (!(n in gone) && !(n in shared) && !isComment(n)) isUsed = 1; continue }
-        if (isUsed && n in gone && !backs[n]) { delete gone[n]; if (bare(3, n - 1) == "") delete gone[n - 1] }
-        isUsed = 0
+        if (backs[n]) isEmpty = 0
+        if (!isOpening(3, n)) {
+          if (!(n in gone) && !isComment(n)) { isEmpty = 0; if (!(n in shared)) isUsed = 1 }
+          continue
+        }
+        hasBlank = bare(3, n - 1) == ""
+        if (isUsed && n in gone && !backs[n]) {
+          tell("+" bare(3, n) "\n" (hasBlank && (n - 1) in gone ? "blank" : ""))
+          delete gone[n]; if (hasBlank) delete gone[n - 1]
+        } else if (isEmpty && ("+" bare(3, n), "blank") in heard) { gone[n] = 1; if (hasBlank) gone[n - 1] = 1 }
+        else if (isEmpty && ("+" bare(3, n), "") in heard) gone[n] = 1
+        isUsed = 0; isEmpty = 1
       }
     }
     function emit(line) { printf "%s%s", hasText ? "\n" : "", line; hasText = 1 }
@@ -284,11 +334,13 @@ reprise_take_back() {
     }
     END {
       if (f != 4) exit 2
+      readEdits(ENVIRON["_kept"] "/edits"); readNote(ENVIRON["_kept"] "/merge/heard")
       align(1, was); align(3, now)
       for (n = 1; n <= size[2]; n++) if (n in now) { known[now[n]] = 1; if (n in was) shared[now[n]] = 1 }
       previous = 0
       for (n = 1; n <= size[2] + 1; n++) if (n in was) { undo(previous + 1, n - 1, was[previous] + 1, was[n] - 1); previous = n }
-      keepOpenings()
+      settleOpenings()
+      for (n = 1; n <= orders && !isInDoubt; n++) tell(order[n])
       printf "%s", mark[3]
       for (n = 0; n <= size[3] + 1; n++) {
         if (n && n <= size[3] && !(n in gone)) { emit(text[3, n]); lacksBreak = n == size[3] && isOpen[3] }

@@ -10,7 +10,8 @@
 # (merge.sh).
 #
 # If the step has created the file and others have lines in it, the empty file .reprise-RUN.created.NAME beside it tells the
-# rollback that takes out the last line to remove both.
+# rollback that takes out the last line to remove both. Likewise, the note .reprise-RUN.NAME.note tells the rollbacks of other
+# hosts where their lines belong, and which headings go with their last line. It is removed once it has nothing to wait for.
 
 # shellcheck disable=SC2154,SC2034 # variables are shared with the other files
 
@@ -179,10 +180,11 @@ reprise_rewind_later() {
 reprise_finish_undo() {
   _created=.reprise-$reprise_run${reprise_tag-}.created
   if [ "${#_name}" -le 200 ]; then _created=$_created.$_name; fi
-  _is_creator=
+  _is_creator='' _spent=''
   if [ -n "$_is_merging" ] && [ ! -e "$_kept/had" ]; then _is_creator=yes; fi
+  reprise_pass_note
   if [ ! -s "./$_name" ] && { [ -n "$_is_creator" ] || [ -e "../$_created" ]; }; then
-    rm -f -- "../$_name" "../$_created"
+    rm -f -- "../$_name" "../$_created" ${_spent:+"../$_spent"}
     reprise_leave_closed
     reprise_sync .
     echo "removed $_path: it did not exist before"
@@ -190,7 +192,35 @@ reprise_finish_undo() {
   fi
   if [ -n "$_is_creator" ]; then : > "./$_created" && mv -f -- "./$_created" ..; fi
   reprise_finish
+  if [ -n "$_spent" ]; then rm -f -- "./$_spent"; fi
   echo "$1"
+}
+
+# In the private directory: adds to the note. If that is no longer needed, sets _spent to its name: it must stay until the file is
+# replaced, in case this rollback is repeated.
+reprise_pass_note() {
+  reprise_name_note
+  if [ -n "$_is_merging" ] && [ -s "$_merge/told" ]; then
+    cat -- "$_merge/heard" "$_merge/told" > "./$_note_name"
+    (reprise_copy_metadata "./$_name" "./$_note_name" && chmod -- a-x,ug-s "./$_note_name")
+    reprise_sync "./$_note_name"
+    mv -f -- "./$_note_name" ..
+  fi
+  if [ -f "../$_note_name" ] && ! reprise_is_note_waiting; then _spent=$_note_name; fi
+}
+
+reprise_name_note() {
+  _note_name=.reprise-$reprise_run${reprise_tag-}
+  if [ "${#_name}" -le 200 ]; then _note_name=$_note_name.$_name; fi
+  _note_name=$_note_name.note
+}
+
+# Whether ./$_name lacks a line of the note, or has one of its headings.
+reprise_is_note_waiting() {
+  [ -s "./$_name" ] && LC_ALL=C awk '
+    FILENAME == ARGV[1] { if (FNR == 1) sub("^\357\273\277", ""); sub(/\r$/, ""); has[$0] = 1; next }
+    FNR % 2 && (substr($0, 2) in has) == (substr($0, 1, 1) == "+") { isWaiting = 1 }
+    END { exit !isWaiting }' "./$_name" "../$_note_name"
 }
 
 # Whether undoing the record _kept needs an old version that is gone. If so, reports that.
