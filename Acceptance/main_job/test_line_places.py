@@ -1,6 +1,7 @@
 """Line edits above another line, in a missing file, and in a file that hosts share."""
 
 import pytest
+from host_scripts import AWK_SHELLS, HostScripts, edit
 
 RULE = "host app ada ::1/128 trust\n"
 LOCAL = "local all all peer\n"
@@ -46,6 +47,28 @@ def test_without_its_place_the_file_stays_as_it_is(desk):
     file = prepare(desk, LOCAL, 'before "reject"')
     assert "matches the pattern of `before`" in desk.reprise("run", "work", status=1)
     assert file.read_text() == LOCAL
+
+
+@pytest.mark.parametrize("shell", AWK_SHELLS)
+@pytest.mark.parametrize(
+    ("earlier", "rule", "is_hidden"),
+    [
+        (REJECT, RULE, True),
+        ("host all all 192.168.0.0/17 trust\n", "hostssl all ada 192.168.127.9/32 reject", True),
+        (LOCAL, "local app ada md5", True),
+        ("host all all 192.168.0.0/17 trust\n", "host all ada 192.168.128.9/32 reject", False),
+        ("host all all 0.0.0.0/0 reject\n" + LOCAL + "#" + REJECT, RULE, False),
+        (REJECT, "host replication ada ::1/128 trust", False),
+        ("host all all all scram-sha-256\n" + REJECT, "host app ada ::1/128 md5", False),
+    ],
+)
+def test_no_access_rule_is_put_where_it_has_no_effect(tmp_path, shell, earlier, rule, is_hidden):
+    file = tmp_path / "pg_hba.conf"
+    file.write_text(earlier)
+    said = HostScripts(tmp_path, shell).call(
+        "reprise_set_line", path=file, edits=[edit(rule.strip())], status=65 if is_hidden else 0
+    )
+    assert ("add `before`" in said) == (file.read_text() == earlier) == is_hidden
 
 
 @pytest.mark.parametrize("name", ["rules", "new/rules"])

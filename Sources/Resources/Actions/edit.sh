@@ -34,6 +34,7 @@ reprise_edit() {
     10) echo "no line of $_path matches the pattern of \`before\`" ;;
     11) echo "$_path has this setting only in a Match block: indent the line to edit it there, or move it above the blocks" ;;
     12) ;;
+    13) echo "the rule would have no effect in $_path, since an earlier one decides all its connections otherwise: add \`before\`" ;;
     *) echo "$_path can't be read, or a pattern for it is invalid" ;;
   esac >&2
   exit 65
@@ -72,6 +73,7 @@ reprise_match() {
 #   mayBeKey      whether a line that is indented below the line `first` could also be a key or a flag of its own
 #   isOpenValue   whether the value that starts in the line `first` lacks a closing bracket or quote before the line n
 #   dropRest      removes the lines that continue the line n, but for those that an edit sets
+#   requireReach  exits if a rule for pg_hba.conf stands below one that certainly hides it, and has another method
 #   indentation   what a new line must keep, so that an indented line after it does not become its continuation
 reprise_apply_edits() {
   case $_path in
@@ -178,6 +180,32 @@ reprise_apply_edits() {
         if (resembles(text[n], name) && (key(text[n]) != key(line[e]) || !covers(e, n))) exit 8
       }
     }
+    function readRule(text, field) {
+      sub(/#.*/, "", text); sub(/\r$/, "", text); sub(/^[ \t]*local[ \t]+[^ \t]+[ \t]+[^ \t]+/, "& all", text); sub(/scram-sha-256/, "md5", text)
+      return text !~ /["\\]/ && split(text, field, " ") >= 5 && field[1] ~ /^(local|host)/ && field[5] !~ /[.:]/
+    }
+    function network(address, bits, byte, number) {
+      split(address, byte, "[./]")
+      for (number = ((byte[1] * 256 + byte[2]) * 256 + byte[3]) * 256 + byte[4]; bits++ < 32;) number /= 2
+      return int(number)
+    }
+    function hasAddress(wide, narrow, bits) {
+      if (wide == narrow || wide == "all" || wide ~ "^0?::0?/0$" && narrow ~ /:/) return 1
+      if (wide !~ "^[0-9.]+/[0-9]+$" || narrow !~ "^[0-9.]+/[0-9]+$") return 0
+      bits = substr(wide, index(wide, "/") + 1) + 0
+      return bits <= substr(narrow, index(narrow, "/") + 1) + 0 && network(wide, bits) == network(narrow, bits)
+    }
+    function requireReach(e, all, n, size, rules, own, other) {
+      if (!readRule(line[e], own)) return
+      size = split(all, rules, "\n")
+      for (n = 1; n <= size; n++) {
+        if (!readRule(rules[n], other) || other[1] != own[1] && (other[1] != "host" || own[1] == "local")) continue
+        if (other[2] != own[2] && (other[2] != "all" || own[2] ~ /replication|@/) || other[3] != own[3] && other[3] != "all") continue
+        if (!hasAddress(other[4], own[4])) continue
+        if (other[5] != own[5]) exit 13
+        return
+      }
+    }
     function indentation(n, m) {
       for (m = n + 1; m <= count && (m in head || isBare(m)); m++) continue
       return dialect == "" && m <= count && indent[m] > 0 ? substr(text[n], 1, indent[n]) : ""
@@ -265,6 +293,10 @@ reprise_apply_edits() {
       }
       for (e = 1; e <= edits; e++) requireOneSpelling(e)
       for (e = 1; e <= edits && isRepeat == ""; e++) if (e in global) requireEffect(e)
+      if (ENVIRON["_path"] ~ "/pg_hba[.]conf$" && isRepeat == "") {
+        for (n = 0; n <= count + 1; n++) result = result (n && n <= count && !(n in gone) ? text[n] "\n" : "") added[n]
+        for (e = 1; e <= edits; e++) if (verb[e] == "set") requireReach(e, result)
+      }
       printf "%s", mark
       emit(added[0])
       for (n = 1; n <= count + 1; n++) {
