@@ -152,3 +152,17 @@ def test_stored_line_edits_and_a_private_copy_resume_and_roll_back(desk):
     assert (top / "live/key").stat().st_mode & 0o777 == 0o600
     desk.reprise("rollback", "work", "--yes", state)
     subprocess.run(["diff", "-r", top / "before", top / "live"], check=True)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="its files belong to root")
+def test_a_stored_note_lock_and_edited_version_resume_and_roll_back(desk):
+    top = Path("/tmp/reprise-notes-run")
+    shutil.rmtree(top, ignore_errors=True)
+    desk.test.addCleanup(shutil.rmtree, top)
+    subprocess.run(["tar", "-C", top.parent, "-xzf", FIXTURES / "notes/2.0.tar.gz"], check=True)
+    desk.environment.update(HOME=str(top), XDG_STATE_HOME=str(top / "home"))
+    state = f"--state={top}/state"
+    desk.reprise("resume", "work", state)
+    assert (top / "live/rules").read_text() == "allow\ndeny\n"
+    desk.reprise("rollback", "work", "--yes", state)
+    subprocess.run(["diff", "-r", top / "before", top / "live"], check=True)
