@@ -74,6 +74,6 @@ def test_the_sudo_rules_of_the_login_stay(tmp_path, shell, rules, others, is_nee
     (tmp_path / "more").write_text("ada ALL=ALL\n")
     (tmp_path / "sudoers").write_text(f"{others}\n#includedir {file.parent}\n")
     account = "id() { case $1 in -Gn) echo ada staff ;; *) echo 1000 ;; esac; }; SUDO_USER=ada"
-    code = f"{account}; sudoers={tmp_path}/sudoers; reprise_stash"
+    code = f"{account}; _sudoers={tmp_path}/sudoers; reprise_stash"
     said = HostScripts(tmp_path, shell).call(code, globs=file, status=64 if is_needed else 0)
     assert ("needs to use sudo as ada" in said) == file.exists() == is_needed

@@ -5,7 +5,7 @@
 
 # shellcheck disable=SC2154,SC2034,SC3013 # variables are shared with the other files; all shells have -ef
 
-sudoers=/etc/sudoers
+_sudoers=/etc/sudoers
 
 # Refuses the pattern `line` if it matches a file with the login's keys or sudo rules, or a link or directory on the way to it.
 reprise_spare_login() {
@@ -43,8 +43,8 @@ reprise_spare_files() {
 #
 # In the awk program, `expand` returns the words of a text and of its aliases, and adds the aliases' files to `used`.
 reprise_list_sudo_files() {
-  [ -r "$sudoers" ] || return 0
-  reprise_read_sudoers "$sudoers" '' | names=$(reprise_list_login_names) LC_ALL=C awk '
+  [ -r "$_sudoers" ] || return 0
+  reprise_read_sudoers "$_sudoers" '' | names=$(reprise_list_login_names) LC_ALL=C awk '
     function expand(text, depth, word, count, n, all) {
       count = split(text, word, /[ \t,:"=()]+/)
       for (n = 1; n <= count; n++) {
