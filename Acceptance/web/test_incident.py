@@ -47,7 +47,11 @@ class IncidentTests(ServedTest):
         self.place.reprise("run", "job", status=1)
         self.place.reprise("resume", "job", "--rewind", "--input", "pages=7", "--yes")
         report = self.place.reprise("report", "job")
-        for text in ("no room for 4200", "❌ start: the action failed with exit status 3", "42 → 7"):
+        for text in (
+            "no room for 4200",
+            "❌ start: the action failed with exit status 3",
+            "42 → 7",
+        ):
             self.assertIn(text, report)
         self.place.serve()
         ada, run = self.place.invite("ada"), self.place.runs()[0]["run"]
