@@ -374,6 +374,13 @@ def test_a_wrong_name_of_a_lock_leads_to_a_new_run(desk):
     assert text(desk, "published") == "2"
 
 
+def test_the_same_answer_is_no_correction(desk):
+    steps = PUBLISH.replace("input version = 1", 'step which { ask version: int "Which version?" }')
+    fail_at_the_gate(desk, steps, "--answer=version=1")
+    desk.reprise("resume", "--answer=version=1")
+    assert text(desk, "published") == "1"
+
+
 def test_a_wrong_answer_leads_back_to_its_question(desk):
     steps = PUBLISH.replace("input version = 1", 'step which { ask version: int "Which version?" }')
     fail_at_the_gate(desk, steps, "--answer=version=1")

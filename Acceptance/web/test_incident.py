@@ -65,6 +65,32 @@ class IncidentTests(ServedTest):
         for path in (link, f"/run/{run}/log?step=start", everything):
             self.assertIn("no room for 4200", ada.send("GET", path).text)
 
+    def test_each_host_keeps_its_own_cause(self):
+        (self.place.runbooks / "hosts.txt").write_text("name,reprise_connection\na,local\nb,local\n")
+        well = self.place.directory / "well"
+        self.place.write(
+            "job",
+            f"""inventory "hosts.txt" hosts web where name != ""
+            step put on web {{
+              run `test $host = a && echo full || echo denied; test -e {well}` rollback `true` }}""",
+        )
+        self.place.reprise("run", "job", status=1)
+        self.assertIn("output (b): `denied`", self.place.reprise("report", "job"))
+        well.touch()
+        self.place.reprise("resume", "job")
+        self.assertRegex(self.place.reprise("report", "job"), r"put on b: .*\n  - output: `denied`")
+
+    def test_a_correction_shows_no_content_of_a_file(self):
+        steps = f"""step put {{ write "{self.place.directory}/key" {{ content "WORD" mode "0600" }} }}
+        step healthy {{ {HEALTH} }}"""
+        self.place.write("job", steps.replace("WORD", "sesame"))
+        self.place.reprise("run", "job", status=1)
+        self.place.write("job", steps.replace("WORD", "mellon"))
+        self.place.reprise("resume", "job", "--rewind", "--yes", status=1)
+        told = self.place.reprise("history", "job") + self.place.reprise("report", "job")
+        self.assertIn("put, write", told)
+        self.assertNotRegex(told, "sesame|mellon")
+
     def test_a_stopped_rollout_names_the_hosts_that_it_has_not_reached(self):
         run = self.fail_at_the_second_of_five_hosts()
         progress = "1 of 5 hosts done; 3 not reached: web-3, web-4 and web-5"

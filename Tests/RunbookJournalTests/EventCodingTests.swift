@@ -21,6 +21,7 @@ import Testing
       .tasks(.drop, [task]), .places(.forget, [place]), .batches(place, [["db-3"], ["db-4"]]),
       .remainder([task], reason: "it is sent"), .foreignFiles(["/srv/payload"]),
       .waive([MissedStep(path: "go", safeguard: .skippedGuard, correction: 2, recheck: "4.1")]),
+      .edited(rollbacks: ["put"], definitions: ["$dir"]),
     ]
     for adjustments in [all, [], nil] {
       let fact = Fact(time: Timestamp(milliseconds: 1), event: .rewindEnded, adjustments: adjustments)

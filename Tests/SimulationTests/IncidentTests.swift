@@ -53,10 +53,12 @@ struct IncidentTests {
 
   @Test func aLongOutputShowsTheLinesThatReportTrouble() {
     let lines =
-      (1...9).map { "node \($0): OK" } + ["[ERR] Not all slots are covered"]
+      (1...9).map { "node \($0): errors=0" } + ["[ERR] Not all slots are covered"]
       + (1...9).map { "slot \($0)" }
     let excerpt = CheckExcerpt([Array(lines.joined(separator: "\n").utf8)])
-    #expect(excerpt.lines == ["node 1: OK", "[ERR] Not all slots are covered"] && excerpt.isCut)
+    #expect(
+      excerpt.lines == ["node 1: errors=0", "[ERR] Not all slots are covered", "slot 9"]
+        && excerpt.isCut)
     let quiet = CheckExcerpt([Array((1...9).map { "line \($0)\n" }.joined().utf8)])
     #expect(quiet.lines == [1, 5, 6, 7, 8, 9].map { "line \($0)" })
   }

@@ -14,7 +14,7 @@ struct MixedRollbackTests {
   private func corrected(
     reading word: String = "$name", inBlock: Bool = false, at stop: String = "ready",
     rerun: [String] = []
-  ) async throws -> (Simulation, foreseen: [StepPath]) {
+  ) async throws -> (Simulation, foreseen: [MixedRollback]) {
     let migrate =
       inBlock
       ? "phase p { rollback undo { step migrate { run `restore WORD` } } step m { run `migrate WORD` } }"
@@ -29,7 +29,7 @@ struct MixedRollbackTests {
   }
 
   private func corrected(_ text: String, at stop: String = "ready", rerun: [String] = [])
-    async throws -> (Simulation, foreseen: [StepPath])
+    async throws -> (Simulation, foreseen: [MixedRollback])
   {
     let run = try world.simulate(text, hosts: 2)
     world.fail(stop + "@local")
@@ -42,22 +42,19 @@ struct MixedRollbackTests {
     return (run, keeping.mixed)
   }
 
-  /// The first rollback that reaches both versions asks, and no other.
   private func expectADecision(_ run: Simulation) async throws {
     #expect(await RollbackPreview(run.state).entries.contains { $0.verdict == .inDoubt })
     try #require(try await run.rollBack() == .stopped(.inDoubt))
     #expect(!world.log.contains { $0.contains("restore") })
-    let asked = try #require(await run.state.openDoubts.first)
-    #expect(asked.choices.first == .skipRollback([asked.tasks[0].step]))
-    #expect(try await run.resume(rerun: [asked.tasks[0].step]) == .ended(.rolledBack))
+    #expect(try await run.resume(rerun: ["migrate"]) == .ended(.rolledBack))
     #expect(world.log.count { $0.contains("restore") } == 1)
-    #expect(await run.situation.stillChanged.mixed.contains { $0.step.hasSuffix("migrate") })
+    #expect(await run.situation.stillChanged.mixed.count == 1)
   }
 
   @Test(arguments: ["$name", "app"], [false, true])
   func afterTheBackupWasKept(word: String, inBlock: Bool) async throws {
     let (run, foreseen) = try await corrected(reading: word, inBlock: inBlock)
-    #expect(foreseen == ["backup"])
+    #expect(foreseen.map(\.earlier) == ["backup"])
     try await expectADecision(run)
   }
 
@@ -69,7 +66,7 @@ struct MixedRollbackTests {
       step backup { run `backup \(word)` no rollback "harmless" } step ready { check `ready` }
       step migrate { run `migrate \(word)` rollback `restore \(word)` }
       """, at: definition + "\nready")
-    #expect(foreseen == ["backup"])
+    #expect(foreseen.map(\.earlier) == ["backup"])
     try await expectADecision(run)
   }
 
@@ -83,29 +80,25 @@ struct MixedRollbackTests {
     try await expectADecision(run)
   }
 
+  @Test func aWordThatTheRollbackHasAlwaysHadIsNoReasonToAsk() async throws {
+    let (run, foreseen) = try await corrected(
+      "step a { run `app` rollback `-a` } step ready { check `ready` } step b { run `b` rollback `shop` }"
+    )
+    #expect(foreseen.isEmpty)
+    #expect(try await run.rollBack() == .ended(.rolledBack))
+  }
+
   @Test func afterABackupOfWhichOnlyScriptsKnow() async throws {
     let (run, foreseen) = try await corrected(
       """
       input name = "app" step backup { run `backup $name` no rollback "harmless" }
       step ready { check `ready` } step migrate on db { run `migrate.sh` rollback `undo.sh` }
       """)
-    #expect(foreseen == ["backup"])
+    #expect(foreseen.map(\.earlier) == ["backup"])
     #expect(try await run.rollBack() == .stopped(.inDoubt))
-    #expect(await run.state.openDoubts.map(\.tasks.count) == [2])
+    let doubts = await run.state.openDoubts
+    #expect(doubts.map(\.tasks.count) == [2] && doubts.first?.choices.first == .close)
     #expect(!world.log.contains { $0.contains("undo.sh") })
-  }
-
-  @Test func anAddedStepIsNoReasonToAsk() async throws {
-    let steps =
-      "step a { run `a` rollback `-a` } step ready { check `ready` } step b { run `b` rollback `-b` }"
-    let run = try world.simulate(steps, hosts: 2)
-    world.fail("ready@local")
-    try #require(try await run.drive() == .ended(.failed))
-    world.fail()
-    let review = try await run.correction("step first { run `first` rollback `-first` } " + steps)
-    #expect(review.offer.keeping?.mixed == [])
-    try #require(try await run.resume(review) == .ended(.succeeded))
-    #expect(try await run.rollBack() == .ended(.rolledBack))
   }
 
   @Test func afterItsNameWasReadAgain() async throws {

@@ -61,9 +61,9 @@ struct ShellCorrectionTests {
     ("db=app\nexport DB=$db", "db=shop\nexport DB=$db", true),
     ("db=app\nexport TERM=dumb", "db=shop\nexport TERM=dumb", false),
   ])
-  func anExportedVariableCountsForAllCode(old: String, new: String, differs: Bool) {
+  func aRollbackLearnsOfAnotherEnvironment(old: String, new: String, differs: Bool) {
     let (before, after) = (NameTable(shell: old), NameTable(shell: new))
-    let texts = [before, after].map { ShellDefinitions($0).text(reachedBy: []) }
-    #expect((texts[0] != texts[1]) == differs)
+    let edited = ShellDefinitions(before).words(editedIn: ShellDefinitions(after))
+    #expect(edited.contains(ShellDefinitions.rest) == differs)
   }
 }

@@ -74,8 +74,7 @@ package struct RunCorrection: Sendable {
       state.tasks { $0.hasSucceeded && $0.isTouched && !repeated.contains($0.id) }.map(\.id.step))
     let steps = state.index.steps.filter { step in
       finished.contains(step.path) && !differing.contains(step.path) && !step.changesFiles
-        && step.action?.code?.text.contains(#/(?:^|\s)\./\S|\.(?:sh|py|pl|rb)(?:$|[\s"';])/#)
-          == true
+        && step.action?.code?.runsScript == true
     }
     guard let first = steps.first else { return [] }
     let names = Words.list(inputs.keys.sorted().map { "$" + $0 }, most: 8)

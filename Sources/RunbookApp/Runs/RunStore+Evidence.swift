@@ -36,11 +36,11 @@ extension RunStore {
   /// Many hosts may fail alike, so only the first few of each step, attempt number and status are read.
   @MainActor fileprivate func lastLinesOfFailedAttempts(_ state: RunState) async -> [AttemptKey: [String]] {
     var (counts, tails): ([String: Int], [AttemptKey: [String]]) = ([:], [:])
-    for attempt in state.attempts.values where tails.count < 200 {
+    for attempt in state.attempts.values where tails.count < 500 {
       guard let end = attempt.end, let status = end.status, status != 0, !end.isUnchanged else { continue }
       let kind: String = "\(attempt.task.step) \(attempt.attempt.number) \(status)"
       counts[kind, default: 0] += 1
-      if counts[kind, default: 0] <= 8 { tails[attempt.id] = (try? await lastLines(of: attempt.id, state))?.unlessEmpty }
+      if counts[kind, default: 0] <= 50 { tails[attempt.id] = (try? await lastLines(of: attempt.id, state))?.unlessEmpty }
     }
     return tails
   }

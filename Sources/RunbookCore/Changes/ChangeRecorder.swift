@@ -25,11 +25,7 @@ struct ChangeRecorder {
 
   /// What the task's last attempt got, without the outputs that it set.
   func arguments(of id: TaskID) -> ChangeRecord {
-    state.tasks[id]?.changeLog.pinned ?? presentArguments(of: id)
-  }
-
-  /// What it would have got from the runbook that the run has now.
-  func presentArguments(of id: TaskID) -> ChangeRecord {
+    if let pinned = state.tasks[id]?.changeLog.pinned { return pinned }
     let seen = state.asSeen(by: id) ?? state
     var record = ChangeRecord(
       user: seen.user(of: id), action: step.action, rollback: step.rollback, apply: step.apply,

@@ -23,10 +23,9 @@ package struct CorrectionLedger: Codable, Sendable {
   package private(set) var toRepeat: Set<TaskID> = []
   /// Whether the run has ever kept a result. Until then no rollback can mix versions.
   private(set) var hasKept: Bool = false
-  /// An edit has replaced a `shell` that kept results had.
-  private(set) var hasEditedShell: Bool = false
-  /// A `MixedRollback` has started since the run last kept anything.
-  private(set) var mayMix: Bool = false
+  /// What edits have changed beside kept results: the steps whose rollback, and the words of `ShellDefinitions`.
+  private(set) var editedRollbacks: Set<StepPath> = []
+  private(set) var editedDefinitions: Set<String> = []
   /// The tasks whose `MixedRollback` has started. A rewind does not forget them.
   package private(set) var mixed: Set<TaskID> = []
 
@@ -45,7 +44,7 @@ package struct CorrectionLedger: Codable, Sendable {
       self.rewind?.adoption = nil
       if let adoption = rewind.adoption { sources = Mark.of(sources: adoption.sources) }
     case .rewindEnded: rewind = nil
-    case .resultsKept: (hasKept, mayMix) = (true, false)
+    case .resultsKept: hasKept = true
     case .taskReopened(let id, _): if !toRepeat.isEmpty { toRepeat.remove(id) }
     case .originalKept(let mark, _): editPassedOver = mark
     case .rollbackStarted(Instance("")): (rewind, pendingAdoption) = (nil, nil)
@@ -77,26 +76,21 @@ package struct CorrectionLedger: Codable, Sendable {
   mutating func apply(_ adjustment: Adjustment) {
     switch adjustment {
     case .tasks(.keep, let ids):
-      if outdatedTasks.isEmpty { hasEditedShell = false }
       outdatedTasks.formUnion(ids)
       hasKept = true
     case .tasks(.repeatLater, let ids): toRepeat.formUnion(ids)
     case .tasks(.recheck, let ids): unproven.formUnion(ids)
     case .tasks(.rewrite, let ids): rewritten.formUnion(ids)
-    case .tasks(.mix, let ids):
-      mixed.formUnion(ids)
-      mayMix = true
+    case .tasks(.mix, let ids): mixed.formUnion(ids)
     case .places(.keep, let places): outdatedDecisions.formUnion(places)
     case .places(.forget, let places): outdatedDecisions.subtract(places)
     case .remainder(let ids, let reason):
       remainders += ids.map { Remainder(task: $0, cause: .beforeRewind(reason)) }
+    case .edited(let rollbacks, let definitions):
+      editedRollbacks.formUnion(rollbacks)
+      editedDefinitions.formUnion(definitions)
     default: break
     }
-  }
-
-  mutating func noteShells(of old: Plan, replacedBy new: Plan) {
-    let shells: Set<String> = Set(new.environments.map(\.shell))
-    if !old.environments.allSatisfy({ shells.contains($0.shell) }) { hasEditedShell = true }
   }
 
   mutating func noteOvertaken(_ ids: [TaskID]) { overtaken.formUnion(ids) }
@@ -130,8 +124,22 @@ package struct CorrectionLedger: Codable, Sendable {
         || old.rollbackText != new.rollbackText
           && old.action?.source != final.step(path)?.action?.source
     }.map(\.path)
+    var (rollbacks, definitions) = ([StepPath](), [String]())
+    var compared: Set<[Int]> = []
+    for old in state.index.steps where !outdatedTasks.isEmpty {
+      guard let new = next.step(adoption.renamed[old.path] ?? old.path) else { continue }
+      if old.rollbackText != new.rollbackText { rollbacks.append(new.path) }
+      let was = state.plan.environments[old.environment]
+      let now = adoption.plan.environments[new.environment]
+      if compared.insert([old.environment, new.environment]).inserted, was.shell != now.shell {
+        definitions += ShellDefinitions(was).words(editedIn: ShellDefinitions(now))
+      }
+    }
     let changes = state.tasks { steps.contains($0.id.step) && $0.isTouched && !$0.isUndoneWell }
-    return [.tasks(.rewrite, changes.map { renaming($0.id) })]
+    return [
+      .tasks(.rewrite, changes.map { renaming($0.id) }),
+      .edited(rollbacks: rollbacks, definitions: definitions.withoutRepeats),
+    ]
   }
 
   mutating func forget(_ task: TaskState, at site: Target) {
@@ -151,6 +159,7 @@ package struct CorrectionLedger: Codable, Sendable {
     overtaken = Set(overtaken.map { new($0) })
     toRepeat = Set(toRepeat.map { new($0) })
     mixed = Set(mixed.map { new($0) })
+    editedRollbacks = Set(editedRollbacks.map { new($0) })
     outdatedDecisions = Set(outdatedDecisions.map { Instance(new($0.path), batch: $0.batch) })
     earlierAttempts = Dictionary(earlierAttempts.map { (new($0), $1) }, uniquingKeysWith: +)
   }

@@ -30,8 +30,7 @@ package struct CorrectionOffer: Sendable {
   package struct Keeping: Sendable {
     package let rerun: [String]
     package let accepted: [String]
-    /// The kept steps about which a rollback would ask: see `MixedRollback`.
-    package var mixed: [StepPath] = []
+    package let mixed: [MixedRollback]
     /// The failed tasks whose action had succeeded: those that run it again, and those that only check.
     package var actingAgain: [TaskID] = []
     package var rechecked: [TaskID] = []
@@ -47,8 +46,8 @@ package struct CorrectionOffer: Sendable {
     /// Nothing that is finished differs.
     package var isExact: Bool = false
 
-    package init(rerun: [String], accepted: [String]) {
-      (self.rerun, self.accepted) = (rerun, accepted)
+    package init(rerun: [String], accepted: [String], mixed: [MixedRollback]) {
+      (self.rerun, self.accepted, self.mixed) = (rerun, accepted, mixed)
     }
   }
 

@@ -11,8 +11,8 @@ struct ShellDefinitions {
     let words: Set<String>
   }
 
-  /// Stands for the rest among the names.
-  private static let rest: String = ""
+  /// Stands for the rest among `words(editedIn:)`.
+  static let rest: String = ""
 
   private var pieces: [Piece] = []
   private var positions: [String: [Int]] = [:]
@@ -64,6 +64,14 @@ struct ShellDefinitions {
       found = Set(pieces.indices)
     }
     return found.isEmpty ? nil : found.sorted().map { pieces[$0].text }.joined(separator: "\n")
+  }
+
+  /// The words that use what an edit has replaced: `name` for a function, `$name` for a variable.
+  func words(editedIn other: ShellDefinitions) -> [String] {
+    let kept = Set(other.pieces.map(\.text))
+    let replaced = pieces.filter { !kept.contains($0.text) }.flatMap(\.names)
+    return replaced.flatMap { [$0, "$" + $0] }
+      + (text(reachedBy: []) == other.text(reachedBy: []) ? [] : [Self.rest])
   }
 
   /// Empty unless the line begins at the margin, and has nothing but functions, plain variables and a comment.

@@ -55,6 +55,8 @@ package enum Adjustment: Hashable, Sendable {
   case waive([MissedStep])
   /// No action of the run can have changed these files.
   case foreignFiles([String])
+  /// An edit has changed these steps' rollbacks, and these words of `shell`, beside results that are kept.
+  case edited(rollbacks: [StepPath], definitions: [String])
 
   var mayLeaveRemainder: Bool {
     switch self {
@@ -70,6 +72,7 @@ package enum Adjustment: Hashable, Sendable {
     case .batches(_, let batches): batches.isEmpty
     case .waive(let steps): steps.isEmpty
     case .foreignFiles(let paths): paths.isEmpty
+    case .edited(let rollbacks, let definitions): rollbacks.isEmpty && definitions.isEmpty
     }
   }
 }

@@ -9,7 +9,7 @@ package struct Rollout: Sendable {
   package let notReached: [String]
 
   package static func all(in state: RunState) -> [Rollout] {
-    guard state.outcome != .succeeded else { return [] }
+    guard state.outcome != .succeeded, state.rollbacks[Instance("")] == nil else { return [] }
     return state.iterations.keys.filter(\.batch.isEmpty).inFixedOrder.compactMap {
       Rollout($0, in: state)
     }

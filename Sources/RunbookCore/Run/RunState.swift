@@ -362,7 +362,7 @@ package struct RunState: Sendable {
     case .places(.forgetGroup, let groups): parts.scopeLedger.forget(groups: groups)
     case .batches(let loop, let batches): parts.scopeLedger.append(batches: batches, to: loop)
     case .waive(let steps): parts.hostLedger.waive(steps)
-    case .places(.keep, _), .remainder, .foreignFiles: break
+    case .places(.keep, _), .remainder, .foreignFiles, .edited: break
     }
     parts.corrections.apply(adjustment)
   }
@@ -547,7 +547,6 @@ package struct RunState: Sendable {
   private mutating func switchPlan(to adoption: Adoption) {
     let before = self
     parts.proposalLedger.adopt(adoption, after: plan, binding)
-    parts.corrections.noteShells(of: before.plan, replacedBy: adoption.plan)
     let new = StepRenaming(names: adoption.renamed)
     if let inventory = adoption.inventory { parts.description?.inventory = inventory }
     parts.description?.provenance = adoption.provenance

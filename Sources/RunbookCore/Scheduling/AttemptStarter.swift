@@ -27,7 +27,7 @@ enum AttemptStarter {
       if let progress = pass.settle(pass.values(of: id).forRollback, of: id, .rollback) {
         return progress
       }
-      if MixedRollback.needingConsent(id, in: pass.state) != nil,
+      if MixedRollback(of: id, in: pass.state) != nil,
         pass.state.tasks[id]?.ignoresLostOutputs != true
       {
         pass.record(.doubtRaised(id, .valueLost))

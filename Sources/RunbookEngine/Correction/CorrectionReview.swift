@@ -96,7 +96,7 @@ package struct CorrectionReview: Sendable {
     let other: CorrectionOffer = CorrectionReview(
       given, adopting: edit, changedFiles: changedFiles, wish: leaving, by: person
     ).offer
-    offer.keeping = other.isAutomatic ? .init(rerun: [], accepted: []) : other.keeping
+    offer.keeping = other.isAutomatic ? .init(rerun: [], accepted: [], mixed: []) : other.keeping
     offer.keeping?.without = drained
     offer.keeping?.isExact = false
     isDecided = false

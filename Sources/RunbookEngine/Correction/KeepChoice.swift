@@ -62,12 +62,13 @@ struct KeepChoice {
           state, review.adoption, rerun: rerun.map { TaskName($0) },
           accepted: accepted.map { TaskName($0) }, like: review)
       guard complete.isSettled else { continue }
-      var keeping = CorrectionOffer.Keeping(
-        rerun: rerun.withoutRepeats, accepted: accepted.withoutRepeats)
-      if !outdated.isEmpty {
-        keeping.mixed = MixedRollback.foreseen(
+      let mixed =
+        outdated.isEmpty
+        ? []
+        : MixedRollback.foreseen(
           in: complete.state.assuming([.resultsKept(from: outdated), .adopted(complete.adoption)]))
-      }
+      var keeping = CorrectionOffer.Keeping(
+        rerun: rerun.withoutRepeats, accepted: accepted.withoutRepeats, mixed: mixed)
       keeping.repeated = complete.keeping?.repeated ?? []
       keeping.unwanted = (complete.keeping?.unwanted ?? []).map(\.path).withoutRepeats
       describe(&keeping, in: stretch, complete.state)

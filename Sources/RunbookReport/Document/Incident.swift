@@ -33,17 +33,26 @@ struct Incident {
   init(_ history: [HistoryRow], tails: [AttemptKey: [String]]) {
     var troubled: Set<Place> = []
     var period: Int = 0
+    var turns: [Place: (state: ShownState?, number: Int)] = [:]
     var told: [(key: Likeness, row: HistoryRow)] = []
-    for row in history where !row.isHandover {
+    for row in history where !row.isRoutine {
       let place: Place = Place(step: row.step, host: row.host, batch: row.batch)
       if row.state == .failed || row.state == .inDoubt || row.state == .rolledBack {
         troubled.insert(place)
-      } else if row.state == .leftOut || row.kind == .attempt && troubled.remove(place) == nil {
+      } else if row.state == .leftOut || row.state == .abandoned && row.attempt == nil
+        || row.kind == .attempt && troubled.remove(place) == nil
+      {
         continue
       }
       // What happens after a stop or a rollback is not merged with what happened before.
-      if row.step == nil, row.host == nil { period += 1 }
-      told.append((Likeness(row, period: period), row))
+      if row.step == nil, row.host == nil { (period, turns) = (period + 1, [:]) }
+      // Nor may a task's later row join an entry that stands before its earlier one.
+      let turn: Int = turns[place].map { $0.number + ($0.state == row.state ? 0 : 1) } ?? 0
+      turns[place] = (row.state, turn)
+      let output: [String] = (row.key.flatMap { tails[$0] } ?? []).map { line in
+        (row.host.map { line.replacing($0, with: "") } ?? line).filter { !$0.isNumber }
+      }
+      told.append((Likeness(row, stage: [period, turn], output: output), row))
     }
     entries = ReportPage.grouped(told, by: \.key).map { alike in
       let rows: [HistoryRow] = alike.map(\.row)
@@ -61,11 +70,13 @@ struct Incident {
   }
 
   private struct Likeness: Hashable {
-    let period: Int
+    let stage: [Int]
+    /// Without numbers and the host's name.
+    let output: [String]
     var row: HistoryRow
 
-    init(_ given: HistoryRow, period: Int) {
-      (self.period, row) = (period, given)
+    init(_ given: HistoryRow, stage: [Int], output: [String]) {
+      (self.stage, self.output, row) = (stage, output, given)
       (row.time, row.host, row.batch, row.items) = (Timestamp(milliseconds: 0), nil, [], [])
       (row.duration, row.attempt, row.key) = (nil, nil, nil)
     }

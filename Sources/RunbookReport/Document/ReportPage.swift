@@ -194,8 +194,10 @@ struct ReportPage {
     if let found = words.found(row) {
       item.details += ([found] + row.alsoFound).map { self.item(words("found", "constaté"), $0) }
     }
-    for line in row.actions.first?.tail ?? [] {
-      item.details.append(ReportBlock.Item(name: words("output", "sortie"), value: line, isCode: true))
+    for alike in Self.grouped(row.actions, by: \.tail).prefix(8) {
+      let hosts: String = alike.count < row.actions.count ? words.list(alike.compactMap(\.task.host)) : ""
+      let label: String = words("output", "sortie") + (hosts.isEmpty ? "" : " (\(hosts))")
+      item.details += alike[0].tail.map { ReportBlock.Item(name: label, value: $0, isCode: true) }
     }
     for remedy in row.advice(in: document.state) {
       item.details.append(self.item(words("to do", "à faire"), remedy))

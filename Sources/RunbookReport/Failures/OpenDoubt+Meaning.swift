@@ -12,7 +12,7 @@ extension OpenDoubt {
       words(
         "look again, after you have put the files or their backups back",
         "revérifier, une fois les fichiers ou leurs sauvegardes remis")
-    case .skipRollback where doubt == .actionUnfinished:
+    case .skipRollback where doubt == .actionUnfinished || doubt == .valueLost:
       words(
         "leave this step as it is, and undo the rest",
         "laisser cette étape telle quelle, et défaire le reste")
@@ -100,9 +100,7 @@ extension OpenDoubt {
   }
 
   private func rollbackWithLostValue(of id: TaskID, _ state: RunState) -> String {
-    if MixedRollback(of: id, in: state) != nil {
-      return "run it anyway, and the other rollbacks too"
-    }
+    if MixedRollback(of: id, in: state) != nil { return "run it anyway" }
     let absent = TaskValues(of: id, in: state).lostOutputs.filter { $0.cause != .changed }
     let own: [String] = state.index.step(id.step)?.outputsInRollback ?? []
     return absent.contains { own.contains($0.name) }

@@ -111,8 +111,7 @@ package struct RollbackPreview: Hashable, Sendable {
           pending.removeAll { $0 == id }
         }
       }
-      let mixed = pending.compactMap { id in
-        MixedRollback.needingConsent(id, in: state).map { (id, $0.text) }
+      let mixed = pending.compactMap { id in MixedRollback(of: id, in: state).map { (id, $0.text) }
       }
       add(
         .inDoubt, mixed.map(\.0).filter { state.tasks[$0]?.doubt == nil }, mixed.first?.1 ?? "",

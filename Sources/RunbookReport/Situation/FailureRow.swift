@@ -58,7 +58,7 @@ extension FailureRow {
       isRollback: failed.isRollback, asked: failed.check?.text ?? "",
       found: printed.map { Printable.firstLine($0).text }.first { !$0.isEmpty } ?? "",
       status: failed.answer?.status, remedies: failed.remedy.map { [$0] } ?? [])
-    alsoFound = Array((failed.answer.map { CheckExcerpt($0).lines } ?? []).dropFirst())
+    alsoFound = Array((failed.answer.map { CheckExcerpt($0).markedLines } ?? []).dropFirst())
     if failed.isWritten {
       explanation = Phrase(
         english: failed.reason, french: "le fichier est écrit, mais son `apply` a échoué")

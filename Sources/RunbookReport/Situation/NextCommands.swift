@@ -236,9 +236,12 @@ extension RunState {
       let names = commandNames(of: ids) { $0.undo != .none }
       let canRun: Bool =
         doubt != .valueLost || !TaskValues(of: ids[0], in: self).rollbackLacksOwnOutput
+      // Any way on may undo the kept step too, and with it the only backup.
+      let isMixed: Bool = doubt == .valueLost && MixedRollback(of: ids[0], in: self) != nil
       return OpenDoubt(
         doubt: doubt, tasks: ids,
-        choices: [.skipRollback(names)] + (canRun ? [.rerun(names)] : []) + [.accept(names)])
+        choices: (isMixed ? [.close] : []) + [.skipRollback(names)]
+          + (canRun ? [.rerun(names)] : []) + [.accept(names)])
     }
     func together(_ doubt: Doubt, _ choices: ([TaskID], [String]) -> [NextCommand]) -> [OpenDoubt] {
       let ids: [TaskID] = all.filter { $0.doubt == doubt }.map(\.task)

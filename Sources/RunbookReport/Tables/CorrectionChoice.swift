@@ -34,7 +34,7 @@ package struct CorrectionChoice: Sendable {
   ) -> [CorrectionChoice] {
     let maker = Maker(offer: offer, mark: mark, words: words)
     if offer.isAutomatic {
-      return [maker.keeping(CorrectionOffer.Keeping(rerun: [], accepted: []))]
+      return [maker.keeping(CorrectionOffer.Keeping(rerun: [], accepted: [], mixed: []))]
     }
     let keeping: [CorrectionChoice] = offer.keeping.map { [maker.keeping($0)] } ?? []
     guard let rewinding = offer.rewinding else { return keeping }

@@ -75,7 +75,7 @@ package struct CorrectionText {
       ]
         + RollbackCode(of: ids[0], in: state).lines.map { "  " + $0 }
     }
-    let mixed = undone.lazy.compactMap { MixedRollback.needingConsent($0, in: state) }.first
+    let mixed = undone.compactMap { MixedRollback(of: $0, in: state) }.withoutRepeats
     let old = undone.map(\.step).withoutRepeats.filter(rewinding.oldRollbacks.contains).map {
       words(
         "\($0) is undone with its old rollback, not the edited one",
@@ -84,7 +84,7 @@ package struct CorrectionText {
     let all: [(label: String, texts: [String], isWarning: Bool)] = [
       (words("can't undo", "irréversible"), lost + stays, true),
       (words("has failed", "a échoué"), failed, true),
-      (words("asks first", "demande d'abord"), mixed.map { [$0.text] } ?? [], true),
+      (words("asks first", "demande d'abord"), mixed.map(\.text), true),
       (words("old code", "ancien code"), old, true),
       (words("first runs", "exécute d'abord"), names(state.reinstatements(toUndo: undone)), false),
       (words("leaves", "laisse"), names(rewinding.skipped), true),
@@ -126,12 +126,10 @@ package struct CorrectionText {
   /// What keeping would mean for a later rollback.
   package var mixing: [Line] {
     guard let mixed = offer.keeping?.mixed, !mixed.isEmpty else { return [] }
-    let kept: String = Words.list(mixed, most: 8)
     return [
-      Line(
-        "If you keep \(kept), a later rollback will ask before it mixes the two versions.",
-        .attention)
+      Line("If you keep what is finished, a later rollback will need a decision:", .attention)
     ]
+      + mixed.prefix(8).map { Line("  " + $0.text) }
   }
 
   /// One complete command for each choice.

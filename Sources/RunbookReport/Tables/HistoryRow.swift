@@ -36,8 +36,8 @@ package struct HistoryRow: Hashable, Sendable {
   package var check: String?
   package var found: [String] = []
   package var changes: [Change] = []
-  /// It only says that one command has gone on in a second process, after its rewind.
-  var isHandover: Bool = false
+  /// It is no part of an incident: a block has ended as usual, or one command has gone on in a second process.
+  var isRoutine: Bool = false
 
   init(_ time: Timestamp, _ kind: Kind, note: String = "", by: String? = nil) {
     self.time = time
@@ -74,6 +74,8 @@ package struct HistoryRows {
 
   private var isDriven: Bool = true
   private var hasRewound: Bool = false
+  /// The scopes that are being rolled back; nil stands for a rewind.
+  private var undoing: Set<Instance?> = []
   /// The steps of `rollback` blocks. The run passes them on its way forward, and nothing happens then.
   private var undoers: Set<StepPath> = []
 
@@ -108,6 +110,13 @@ package struct HistoryRows {
     let time = fact.time
     loops.take(fact.event)
     switch fact.event {
+    case .rollbackStarted(let scope): undoing.insert(scope)
+    case .rollbackEnded(let scope, true), .rollbackHalted(let scope, _): undoing.remove(scope)
+    case .rewindStarted: undoing.insert(nil)
+    case .rewindEnded: undoing.remove(nil)
+    default: break
+    }
+    switch fact.event {
     case .taskEnded(let id, let outcome) where outcome.isGood && undoers.contains(id.step):
       flights[id] = nil
     case .runStarted(let run):
@@ -122,12 +131,12 @@ package struct HistoryRows {
         words("resumed (process \(process))", "reprise (processus \(process))")
           + self.only(only ?? []),
         by: name)
-      rows[rows.count - 1].isHandover = hasRewound
+      rows[rows.count - 1].isRoutine = hasRewound
       hasRewound = false
     case .ownerLeft(let reason):
       (isDriven, hasRewound) = (false, reason == .rewound)
       add(time, .event, words.stopped(reason))
-      rows[rows.count - 1].isHandover = hasRewound
+      rows[rows.count - 1].isRoutine = hasRewound
     case .runEnded(let outcome, let hosts):
       isDriven = false
       add(time, .event, words.ended(outcome) + words.without(hosts))
@@ -184,6 +193,7 @@ package struct HistoryRows {
     case .rollbackTaskEnded(let id, let outcome):
       close(
         id, outcome.isGood ? .rolledBack : .failed, at: time, note(outcome, id), kind: .rollback)
+      rows[rows.count - 1].isRoutine = outcome.isGood && undoing.isEmpty && failedFlights[id]?.attempt.purpose != .rollback
       if case .failed(let failure) = outcome { explain(failure, of: id) }
     case .fileFixed(let step, let path, let digest, let batch):
       guard let change = versions.upload(by: step, batch: batch, of: path, digest) else { break }
@@ -362,7 +372,7 @@ package struct HistoryRows {
   private mutating func explain(_ failure: Failure, of id: TaskID) {
     let last: Int = rows.count - 1
     rows[last].check = versions.check(failure, of: id.step, isRollback: rows[last].kind == .rollback)
-    rows[last].found = failure.answer(among: failedFlights[id]?.answers ?? []).map { CheckExcerpt($0).lines } ?? []
+    rows[last].found = failure.answer(among: failedFlights[id]?.answers ?? []).map { CheckExcerpt($0).markedLines } ?? []
   }
 
   private mutating func abandon(_ host: String, by person: String, at time: Timestamp) {

@@ -37,7 +37,7 @@ struct JournaledVersions {
       name: path, before: "SHA-256 \(old.prefix(12))", after: "SHA-256 \(digest.sha256.prefix(12))")
   }
 
-  /// Each difference once, with credentials masked.
+  /// Each difference once, with credentials masked. So is what a step writes, since its file may be private on the host.
   mutating func adopt(_ adoption: Adoption) -> [HistoryRow.Change] {
     defer { (plan, binding, index) = (adoption.plan, adoption.binding, nil) }
     guard let plan, let binding else { return [] }
@@ -45,13 +45,18 @@ struct JournaledVersions {
     let parts: [(step: StepPath?, part: PlanDifference.Part)] =
       difference.changed.flatMap { change in change.parts.map { (change.step, $0) } }
       + difference.around.map { (nil, $0) }
+    let files: Set<StepPath> = Set(
+      [plan, adoption.plan].flatMap { PlanIndex($0).steps }.filter(\.changesFiles).map(\.path))
     var seen: Set<PlanDifference.Part> = []
     let changed: [HistoryRow.Change] = parts.filter { seen.insert($0.part).inserted }.map {
       step, part in
       let owner: String = part.name.hasPrefix("$") ? "" : step.map { $0 + ", " } ?? ""
-      return HistoryRow.Change(
-        name: owner + part.name, before: Self.lines(of: part.before, notIn: part.after),
-        after: Self.lines(of: part.after, notIn: part.before))
+      let isContent: Bool =
+        step.map(files.contains) == true
+        && ["write", "action"].contains { part.name.hasPrefix($0) }
+      let (old, new) =
+        isContent ? (CredentialMask.hidden, CredentialMask.hidden) : Self.excerpts(of: part)
+      return HistoryRow.Change(name: owner + part.name, before: old, after: new)
     }
     let steps: [HistoryRow.Change] =
       difference.added.map { .init(name: "step", before: nil, after: $0) }
@@ -59,13 +64,27 @@ struct JournaledVersions {
     return Array((steps + changed).prefix(Self.mostChanges))
   }
 
-  private static func lines(of text: String?, notIn other: String?) -> String? {
-    guard let text else { return nil }
-    let common: Set<Substring> = Set(other?.split(separator: "\n") ?? [])
-    let own: [Substring] = text.split(separator: "\n").filter { !common.contains($0) }
-    let joined: String = own.joined(separator: " ⏎ ")
-    if own.isEmpty, !text.isEmpty { return nil }
-    return joined.count > mostCharacters ? joined.prefix(mostCharacters) + "…" : joined
+  /// Both texts without the lines at their start and end that they share, and beginning near the first difference.
+  private static func excerpts(of part: PlanDifference.Part) -> (String?, String?) {
+    let (old, new) = (
+      part.before?.split(separator: "\n") ?? [], part.after?.split(separator: "\n") ?? []
+    )
+    let head: Int = zip(old, new).prefix(while: ==).count
+    let tail: Int = zip(old.dropFirst(head).reversed(), new.dropFirst(head).reversed()).prefix(
+      while: ==
+    ).count
+    let texts: [String] = [old, new].map {
+      $0.dropFirst(head).dropLast(tail).joined(separator: " ⏎ ")
+    }
+    let shared: Int = zip(texts[0], texts[1]).prefix(while: ==).count
+    let skipped: Int = shared > mostCharacters / 2 ? shared - 40 : 0
+    func excerpt(_ text: String, of whole: String?) -> String? {
+      if text.isEmpty { return whole?.isEmpty == true ? "" : nil }
+      let rest: Substring = text.dropFirst(skipped)
+      return (skipped > 0 ? "…" : "") + rest.prefix(mostCharacters)
+        + (rest.count > mostCharacters ? "…" : "")
+    }
+    return (excerpt(texts[0], of: part.before), excerpt(texts[1], of: part.after))
   }
 }
 

@@ -2,9 +2,7 @@ import RunbookCore
 
 extension MixedRollback {
   package var text: String {
-    newer.map {
-      "\(older) ran before a correction and \($0) after it, so the rollbacks may not fit"
-    }
-      ?? "\(older) ran before `shell` was edited, and would be undone with the edited one"
+    name.map { "undoing \(step) would use a different $\($0) than \(earlier) ran with" }
+      ?? "undoing \(step) would use the edited code, but \(earlier == step ? "it" : earlier) ran before that edit"
   }
 }

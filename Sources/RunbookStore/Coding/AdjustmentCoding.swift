@@ -11,8 +11,8 @@ extension Adjustment: JSONPart {
     case "remainder": self = try .remainder(json("tasks"), reason: json("reason"))
     case "waive": self = try .waive(json("steps"))
     case "foreignFiles": self = try .foreignFiles(json("paths"))
-    // It lists what an edit has replaced, which the adoption beside it shows as well.
-    case "edited": self = .tasks(.rewrite, [])
+    case "edited":
+      self = try .edited(rollbacks: json("rollbacks"), definitions: json("definitions"))
     case let name: throw .unknown(what: "adjustment", name: name)
     }
   }
@@ -30,6 +30,8 @@ extension Adjustment: JSONPart {
         $0.fields(("kind", "remainder"), ("tasks", ids), ("reason", reason))
       case .waive(let steps): $0.fields(("kind", "waive"), ("steps", steps))
       case .foreignFiles(let paths): $0.fields(("kind", "foreignFiles"), ("paths", paths))
+      case .edited(let rollbacks, let definitions):
+        $0.fields(("kind", "edited"), ("rollbacks", rollbacks), ("definitions", definitions))
       }
     }
   }

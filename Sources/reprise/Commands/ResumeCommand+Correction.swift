@@ -44,19 +44,37 @@ extension ResumeCommand {
     return await PendingEdit(of: try await store.state(of: run.id), in: store)
   }
 
-  /// Another answer to an `ask` is a correction, which goes back to that question. `--yes` does not choose it.
+  /// Another answer to an `ask` is a correction, which goes back to that question. `--yes` alone does not choose it. An
+  /// answer that the run has already is passed over. Nil if the command has neither.
   @MainActor func changingAnswer(of run: RunSummary, in store: any RunStore) async throws
     -> ResumeCommand?
   {
-    guard !corrects, !answers.words.isEmpty, decided.rerun.isEmpty, run.owner == nil, !run.isOver
+    guard !edits.adopt, edits.rewindTo == nil, !answers.words.isEmpty, decided.rerun.isEmpty,
+      run.owner == nil, !run.isOver
     else { return nil }
     let state: RunState = try await store.state(of: run.id)
-    let answered: [StepPath] = answers.presets.compactMap { $0.answeredStep(in: state)?.path }
-    guard state.corrections.rewind == nil,
-      let first = state.index.steps.first(where: { answered.contains($0.path) })
-    else { return nil }
+    guard state.corrections.rewind == nil else { return nil }
+    var (changed, repeated): ([StepPath], [String]) = ([], [])
+    for (word, answer) in zip(answers.words, answers.presets) {
+      guard let step = answer.answeredStep(in: state), let asked = step.askedValue else { continue }
+      try asked.check(answer: answer.text)
+      let old: Value? = state.outputs[OutputSlot(step: step.path, name: asked.name, host: nil)]
+      if (try? asked.parse(answer: answer.text)) == old {
+        repeated.append(word)
+      } else {
+        changed.append(step.path)
+      }
+    }
     var command: ResumeCommand = self
-    (command.edits.rewindTo, command.consent.confirmsAll) = (first.path, false)
+    if let first = state.index.steps.first(where: { changed.contains($0.path) }) {
+      (command.edits.rewindTo, command.consent.confirmsAll) = (
+        first.path, edits.rewind && consent.confirmsAll
+      )
+      return command
+    }
+    // A rewind may ask again.
+    if repeated.isEmpty || edits.rewind || hasNewValues { return nil }
+    command.answers.words.removeAll(where: repeated.contains)
     return command
   }
 
