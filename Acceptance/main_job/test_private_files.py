@@ -1,20 +1,11 @@
 """Nothing becomes more readable than its source, on a host or in a preview."""
 
 import os
-import shutil
 import stat
-import subprocess
 
 import pytest
 
 SETTINGS = "user = app\npassword = Hunter2\nport = 5432"
-NEW_FILES = {
-    "printed": 'write "%s" { content `echo text` %s }',
-    "text": 'write "%s" { content "text" %s }',
-    "copied": 'write "%s" { content from file "conf" %s }',
-    "edited": 'write "%s" { line "text" create %s }',
-    "uploaded": 'upload "conf" to "%s" { %s }',
-}
 
 
 def save(desk, name, text, mode):
@@ -56,41 +47,15 @@ def test_content_from_a_file_is_as_private_as_that_file(desk, mode, is_new):
 
 
 @pytest.mark.parametrize(("umask", "mode"), [(0o077, 0o600), (0o022, 0o644), (0o002, 0o644)])
-def test_a_new_file_obeys_the_umask(desk, umask, mode):
-    live = create_files(desk, umask, "")
-    assert modes(live) == {**dict.fromkeys(NEW_FILES, mode), "tool": mode | mode >> 2 & 0o111}
-
-
-def test_a_mode_overrides_the_umask(desk):
-    assert set(modes(create_files(desk, 0o077, 'mode "0644"')).values()) == {0o644}
-
-
-@pytest.mark.skipif(not shutil.which("setfacl"), reason="needs setfacl")
-def test_a_new_file_obeys_a_default_acl(desk):
-    (desk.runbooks / "live").mkdir()
-    subprocess.run(["setfacl", "-d", "-m", "o::-", desk.runbooks / "live"], check=True)
-    live = create_files(desk, 0o022, "")
-    assert modes(live) == {**dict.fromkeys(NEW_FILES, 0o640), "tool": 0o750}
-
-
-def create_files(desk, umask, options):
-    live = desk.runbooks / "live"
-    live.mkdir(0o755, exist_ok=True)
-    save(desk, "conf", SETTINGS, 0o644)
-    save(desk, "tree/tool", "true", 0o755).parent.chmod(0o755)
-    actions = [action % (live / name, options) for name, action in NEW_FILES.items()]
-    actions.append(f'upload "tree/" to "{live}/" {{ {options} }}')
-    desk.write("work", "\n".join(f"step s{n} {{ {action} }}" for n, action in enumerate(actions)))
+def test_a_new_file_that_code_prints_obeys_the_umask(desk, umask, mode):
+    copy = desk.runbooks / "copy"
+    desk.write("work", f'step s {{ write "{copy}" {{ content `echo text` }} }}')
     earlier = os.umask(umask)
     try:
         desk.run()
     finally:
         os.umask(earlier)
-    return live
-
-
-def modes(directory):
-    return {file.name: stat.S_IMODE(file.stat().st_mode) for file in directory.iterdir()}
+    assert stat.S_IMODE(copy.stat().st_mode) == mode
 
 
 def test_a_private_file_is_not_copied_with_a_directory_of_code(desk):

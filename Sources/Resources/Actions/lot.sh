@@ -216,7 +216,7 @@ reprise_write_odd_entry() {
 # Adds the entry to the list _chmod_MODE for the mode that it is to get, if any.
 reprise_sort_by_mode() {
   case $_newline$_new in
-    *"$_newline./$_entry_name$_newline"*) reprise_limit_mode "$_entry_mode" && _mode=${reprise_mode:-$_default_mode} ;;
+    *"$_newline./$_entry_name$_newline"*) _mode=${reprise_mode:-$_entry_mode} ;;
     *)
       case $_newline$_old in *"$_newline./$_entry_name$_newline"*) ;; *) return 0 ;; esac
       _mode=${reprise_mode:-$_entry_closed}
@@ -237,7 +237,6 @@ reprise_set_lot_rights() {
     fi
   fi
   _modes=
-  if [ -n "$_new" ]; then reprise_find_usual_mode; fi
   reprise_with "$_lot" reprise_for_entries reprise_sort_by_mode
   for _mode in $_modes; do
     eval "_list=\$_chmod_$_mode"

@@ -118,10 +118,7 @@ reprise_set_plain_rights() {
     reprise_copy_exactly -P --attributes-only "--preserve=$1" -- "./$_name" "$_draft" || return
     if [ -z "$_new_ids$reprise_mode" ]; then return 0; fi
   fi
-  if [ -z "$_before" ] || [ -n "$reprise_mode" ]; then
-    reprise_find_default_mode
-    chmod -- "${reprise_mode:-0$_default_mode}" "$_draft" || return
-  fi
+  if [ -z "$_before" ] || [ -n "$reprise_mode" ]; then chmod -- "${reprise_mode:-0644}" "$_draft" || return; fi
   reprise_look "$_draft"
   _rights="$_mode $_owner $_group"
   [ -z "$_before" ] || [ -n "$reprise_owner$reprise_mode" ] || [ "$_rights" = "$_before" ]

@@ -6,6 +6,7 @@
 #      reprise_closed   `chmod` argument that restricts the file if no mode is given, or empty
 #      reprise_local    the file that is copied, for messages. If it is unset, a non-empty reprise_closed means that
 #                       the content has a secret
+#      reprise_is_printed  not empty if code of the runbook prints the content
 #      reprise_parents  the octal mode for missing directories above the file; unset if none may be created
 #      content          a function (put after this text) that prints the new content
 
@@ -173,21 +174,10 @@ reprise_examine() {
   fi
 }
 
-# Sets _usual to the permissions that this user's new files get here. The marker of a private directory is such a file, and so
-# shows a default ACL too, which takes the place of the umask.
-reprise_find_usual_mode() {
-  if [ -f ./.reprise-closed ]; then _usual=$((0$(stat -c %a ./.reprise-closed))); else _usual=$((~0$(umask))); fi
-}
-
-# Sets _default_mode to the octal mode $1, closed to a group or others who can't read a file with the permissions _usual.
-reprise_limit_mode() {
-  _default_mode=$((0$1 >> 6))$((_usual & 040 ? 0$1 >> 3 & 7 : 0))$((_usual & 04 ? 0$1 & 7 : 0))
-}
-
-# Sets _default_mode for a new file.
+# Sets _default_mode for a file without `mode`. Code may print a private file, so it obeys the umask, as a redirection does.
 reprise_find_default_mode() {
   _default_mode=644
-  if [ -z "$reprise_mode" ]; then reprise_find_usual_mode && reprise_limit_mode 644; fi
+  if [ -n "${reprise_is_printed-}" ]; then _default_mode=$(printf %o "$((0644 & ~0$(umask)))"); fi
 }
 
 # Makes ./$_name the complete new file, and sets _left to its state.

@@ -27,6 +27,7 @@ struct WriteAction: ActionKind {
     }
     var values = destination.values(context, restriction: inherited ?? (hasSecret ? "o-rwx" : ""))
     if inherited != nil { values["reprise_local"] = "its source" }
+    if code != nil { values["reprise_is_printed"] = "yes" }
     if case .text(let template) = content { values["reprise_content"] = context.text(template) }
     return values
   }
