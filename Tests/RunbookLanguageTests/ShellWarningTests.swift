@@ -26,7 +26,8 @@ import Testing
     "dump | gzip & job=$!\ntrap 'kill $job' EXIT\nwait $job",
     "dump | gzip &\njob=$!\n(sleep 9; kill \"$job\") &\nwait \"$job\" || exit 1",
     "sh -c 'dump | gzip & trap \"kill %1\" TERM; wait $!'",
-    "bash <<END\n./import\n1|alice\nEND", "x=`sh <<END\na | b\nEND\n`",
+    "bash <<END\n./import\n1|alice\nEND", "bash <<END\nsqlite3 db\nSELECT 1 | 2;\nEND",
+    "bash <<END\nlog() { tee -a log; }\ndump | gzip\nEND", "x=`sh <<END\na | b\nEND\n`",
   ])
   func aPipelineThatCannotBeCheckedIsRefused(_ code: String) {
     #expect(codes(running(code)) == [.uncheckedPipeline])
@@ -36,7 +37,9 @@ import Testing
     "tail -f a | grep b & job=$!\nwork\nkill $job\nwait $job || test $? = 143",
     "tail -f a | grep b & job=$!\ntrap 'kill $job' EXIT\nwait $job 2>&1 || true",
     "tail -f a | grep b & job=$!\nwork & other=$!\nwait $other\nkill $job",
-    "bash <<END\ncd /\na|b\nc | d || e\nEND", "bash <<END\npsql\n1|alice\nEND",
+    "bash <<END\nmkdir d\na|b\nc | gzip || e\nEND", "bash <<END\n./a </dev/null\nb | c\nEND",
+    "tail -f a | grep b & job=$!\ntrap 'kill $job' EXIT\nwait $job || echo stopped",
+    "bash <<END\npsql\n1|alice\nEND",
     "echo a | load", "printf a |\n  sed s/a/b/ |\n  load", "dump | gzip || true",
     "{ dump || true; } | gzip", "dump | gzip", #"x=`a | sed 's/\\/-/'`"#,
     "#!/bin/zsh\nset -eo pipefail\na | b",

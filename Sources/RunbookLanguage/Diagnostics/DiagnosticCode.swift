@@ -381,8 +381,8 @@ extension DiagnosticCode {
     backup. Reprise can ensure that in sh and bash, for up to 60 commands. It can't between \
     backticks if an escape changes what the `|` joins, as in nested ones: write `$(…)` there. \
     In another shell, add `set -o pipefail`. So too for a background job that the code both \
-    kills and waits for. In a here-document for a shell, `a|b` may be data for an earlier \
-    command, so a pipeline there needs spaces.
+    kills and waits for. In a here-document for a shell, `a | b` may be data for an earlier \
+    command, unless that has `</dev/null`.
     """,
     .answerAsFailure:
       """

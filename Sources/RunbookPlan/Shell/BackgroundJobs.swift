@@ -66,7 +66,7 @@ struct BackgroundJobs {
     return waits.contains { wait in
       (job.range.upperBound..<end).contains(wait.offset) && mayName(wait)
         && (wait.arguments.contains(where: "$%".contains) || wait.arguments.contains("-n"))
-        && !wait.rest.hasPrefix("|| true") && !wait.rest.hasPrefix("|| :")
+        && !["|| true", "|| :", "|| echo"].contains(where: wait.rest.hasPrefix)
         && !kills.contains { mayName($0) && isJustBefore($0, wait) }
     }
   }

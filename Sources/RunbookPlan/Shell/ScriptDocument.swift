@@ -1,6 +1,7 @@
 /// A here-document with a `|`, which may be the script of a shell, as in `sudo -u app bash <<EOF`.
 ///
 /// Such a shell shares its input with its commands, so the lines after a bare `psql` are data, and must stay as they are.
+/// Any unknown program may read them too. After one, only a `|` into a well-known filter is taken for a pipeline.
 struct ScriptDocument: Sendable {
   /// The position of the command that gets it, in `ShellCode.simpleCommands`.
   let command: Int
@@ -24,12 +25,11 @@ struct ScriptDocument: Sendable {
     }
     let data: Int = endOfLine(inner.simpleCommands.first(where: \.takesFollowingLines))
     let certain: Int = endOfLine(inner.simpleCommands.first(where: \.mayTakeFollowingLines))
-    // A row of data has no spaces around its separators.
     let doubt: Int? = inner.bars.first { bar in
-      bar >= certain && bar < data && text[bar - 1] > 0x20
-        && text.dropFirst(bar + 1).first.map { $0 > 0x20 } == true
+      let isFiltered: Bool = inner.simpleCommands.first { $0.offset > bar }?.isUsualReader == true
+      return bar >= certain && (bar < data) != isFiltered
     }
-    let end: Int = doubt.map { bar in inner.lineEnds.last { $0 <= bar } ?? 0 } ?? data
+    let end: Int = min(data, doubt.map { bar in inner.lineEnds.last { $0 <= bar } ?? 0 } ?? data)
     var code: NestedCode = NestedCode(
       range: body.lowerBound..<(script.place(of: end) ?? body.upperBound), runner: runner)
     code.document = form

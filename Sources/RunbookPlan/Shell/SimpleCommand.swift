@@ -16,8 +16,19 @@ struct SimpleCommand: Sendable {
   private static let clients: Set<String> = [
     "dgmgrl", "ftp", "isql", "mariadb", "mysql", "psql", "rman", "sftp", "sqlplus", "tee",
   ]
-  private static let builtins: Set<String> = [
-    ":", "[", "cd", "echo", "export", "printf", "set", "test", "trap", "umask",
+  /// These usually follow a `|`, and are no likely word of a table.
+  private static let usualReaders: Set<String> = [
+    "awk", "base64", "bash", "bzip2", "cat", "cut", "dd", "egrep", "gpg", "grep", "gunzip", "gzip",
+    "head", "jq", "lz4", "mysql",
+    "openssl", "pg_restore", "pigz", "psql", "pv", "sed", "sh", "sha256sum", "sort", "ssh", "tail",
+    "tar", "tee", "tr", "uniq", "wc",
+    "xargs", "xz", "zstd",
+  ]
+  /// These never read it.
+  private static let nonReaders: Set<String> = [
+    ":", "[", "cd", "chmod", "chown", "cp", "echo", "export", "ln", "mkdir", "mv", "printf", "rm",
+    "set", "sleep", "systemctl",
+    "test", "touch", "trap", "umask",
   ]
 
   /// The shell that takes the command's input for its script, as with `sudo -u app bash` or `su - app`.
@@ -36,7 +47,12 @@ struct SimpleCommand: Sendable {
     for (position, name) in all.map(Self.name).enumerated() {
       let rest: ArraySlice<String> = all[(position + 1)...]
       if name == "sh" || name == "bash" { return Self.shell(name, rest) }
-      if name == "su" || name == "runuser" && !rest.contains("-u") { return Self.loginShell(rest) }
+      if name == "su"
+        || name == "runuser"
+          && !rest.contains(where: { $0.hasPrefix("-u") || $0.hasPrefix("--user") })
+      {
+        return Self.loginShell(rest)
+      }
       // Users and containers are often named after their server.
       let isName: Bool = name == "mysql" || name == "mariadb"
       if !isName, Self.clients.contains(name) || Self.filters.contains(name) { return nil }
@@ -49,16 +65,20 @@ struct SimpleCommand: Sendable {
     guard !hasInput, let name = program.first.map(Self.name) else { return false }
     let arguments: ArraySlice<String> = program.dropFirst()
     if Self.filters.contains(name) { return arguments.allSatisfy { $0.hasPrefix("-") } }
+    if name == "dd" { return !arguments.contains { $0.hasPrefix("if=") } }
     return Self.clients.contains(name)
       && !arguments.contains { word in
-        Self.isOption(word, of: name == "psql" ? "cflV" : name.hasPrefix("m") ? "eV" : "")
+        Self.isOption(
+          word, of: name == "psql" ? "cflV" : name.hasPrefix("m") ? "eV" : "", before: "dDhpPSuUv")
           || ["@", "--command", "--execute", "--file", "--list", "--version"].contains {
             word.hasPrefix($0)
           }
       }
   }
 
-  var mayTakeFollowingLines: Bool { !hasInput && !Self.builtins.contains(words.first ?? ":") }
+  var mayTakeFollowingLines: Bool { !hasInput && !Self.nonReaders.contains(words.first ?? ":") }
+
+  var isUsualReader: Bool { program.first.map(Self.name).map(Self.usualReaders.contains) == true }
 
   /// The words from the program on, without `sudo`, `env` and their options.
   private var program: ArraySlice<String> {
@@ -79,8 +99,8 @@ struct SimpleCommand: Sendable {
   private static func shell(_ name: String, _ arguments: ArraySlice<String>) -> NestedCode.Runner? {
     var rest: ArraySlice<String> = arguments
     while let word = rest.popFirst() {
-      if isOption(word, of: "cn") { return nil }
-      if isOption(word, of: "s") || word == "/dev/stdin" { break }
+      if isOption(word, of: "cn", before: "") { return nil }
+      if isOption(word, of: "s", before: "") || word == "/dev/stdin" { break }
       guard word.hasPrefix("-") || word.hasPrefix("+") else { return nil }
       if word.hasSuffix("o") || word.hasSuffix("O"), rest.popFirst() == "lastpipe" { return nil }
     }
@@ -98,9 +118,14 @@ struct SimpleCommand: Sendable {
   }
 
   /// Whether the word is a group of short options that has one of these letters.
-  private static func isOption(_ word: String, of letters: String) -> Bool {
+  ///
+  /// - Parameter valued: the letters that take the rest of the word as their value.
+  private static func isOption(_ word: String, of letters: String, before valued: String = "gu")
+    -> Bool
+  {
     word.hasPrefix("-")
-      && word.dropFirst().prefix(while: \.isLetter).prefix(4).contains(where: letters.contains)
+      && word.dropFirst().prefix { $0.isLetter && !valued.contains($0) }.contains(
+        where: letters.contains)
   }
 
   private static func name(of path: String) -> String {

@@ -19,7 +19,8 @@ package struct UncheckedPipeline {
       help = "write `$(…)` instead of backticks, or split the pipeline"
     } else if let bar = code.doubtfulBars.first {
       (offset, summary) = (bar, "this `|` may be a pipeline, or data for a command above it")
-      help = "put spaces around the `|` of a pipeline, or give data a here-document of its own"
+      help =
+        "if it is a pipeline, add `</dev/null` to the commands above it; give data a here-document of its own"
     } else if let start = Self.job(in: text, code, library: library, hasPipefail: hasPipefail) {
       (offset, summary) = (start, Self.hidesFailure)
       help =
