@@ -46,6 +46,16 @@ def test_content_from_a_file_is_as_private_as_that_file(desk, mode, is_new):
     assert (copy.read_text(), stat.S_IMODE(copy.stat().st_mode)) == (SETTINGS, mode)
 
 
+@pytest.mark.parametrize("text", ["\ufeffHunter2\n", "Hunter2\r\n"])
+def test_a_private_file_from_windows_is_as_private(desk, text):
+    save(desk, "conf", text, 0o600)
+    copy = desk.runbooks / "copy"
+    desk.write("work", f'step s {{ write "{copy}" {{ content from file "conf" }} }}')
+    assert "Hunter2" not in desk.reprise("plan", "work", "--json")
+    desk.run()
+    assert stat.S_IMODE(copy.stat().st_mode) == 0o600
+
+
 @pytest.mark.parametrize(("umask", "mode"), [(0o077, 0o600), (0o022, 0o644), (0o002, 0o644)])
 def test_a_new_file_that_code_prints_obeys_the_umask(desk, umask, mode):
     copy = desk.runbooks / "copy"

@@ -65,6 +65,6 @@ extension SourceFile {
   /// The file as `SavedText` decodes it.
   package var normalized: SourceFile {
     let text = SavedText.normalized(bytes)
-    return text == bytes ? self : SourceFile(name: name, bytes: text)
+    return text == bytes ? self : SourceFile(name: name, bytes: text, mode: privateMode ?? 0o644)
   }
 }
