@@ -66,7 +66,9 @@ class IncidentTests(ServedTest):
             self.assertIn("no room for 4200", ada.send("GET", path).text)
 
     def test_each_host_keeps_its_own_cause(self):
-        (self.place.runbooks / "hosts.txt").write_text("name,reprise_connection\na,local\nb,local\n")
+        (self.place.runbooks / "hosts.txt").write_text(
+            "name,reprise_connection\na,local\nb,local\n"
+        )
         well = self.place.directory / "well"
         self.place.write(
             "job",
