@@ -442,7 +442,7 @@ def test_a_removed_host_whose_change_has_failed_stays_drained(desk):
     with_local_hosts(desk, "a", "b", "c")
     write(
         desk,
-        """hosts web where name != "" rolling web by 1 {
+        """inventory "hosts.txt" hosts web where name != "" rolling web by 1 {
           step drain on web { run `touch HERE/$host.out` rollback at end `rm HERE/$host.out` }
           step stop on web { run `true` rollback `true` }
           step install on web { run `test $host != b` rollback `true` } }""",
