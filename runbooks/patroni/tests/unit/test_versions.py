@@ -14,11 +14,13 @@ from test_diagnosis import judge
 from reprise_patroni.access.dcs import readable
 from reprise_patroni.diagnosis.outlook import write_obstacle
 from reprise_patroni.diagnosis.overview import lag_of
+from reprise_patroni.postgres import needs
 from reprise_patroni.refusal import Refusal
-from reprise_patroni.replacement import base, upgrade_plan
+from reprise_patroni.replacement import archive, base, upgrade_plan
 from reprise_patroni.replacement.plan import Plan
 from reprise_patroni.rollout.restart import Restarting
 from reprise_patroni.rollout.survey import Survey
+from reprise_patroni.rollout.versions import Versions
 
 
 def installed(version):
@@ -70,6 +72,20 @@ class Rollouts(test_topology.Case):
                 commands = self.on("pg2", Restarting, self.survey())
             self.assertEqual(commands.strategy("restarted", "false"), strategy)
 
+    def test_without_the_leader_a_library_that_the_replica_lacks_is_still_needed(self):
+        commands = self.on("pg2", Versions, self.survey())
+        commands._leader = mock.Mock(side_effect=Refusal("no pg_hba.conf entry"))
+        named = {needs.FUNCTIONS: ["$libdir/postgis"], needs.CONFIGURED: ["auto_explain"]}
+        commands.member = mock.Mock(
+            column=lambda query, *_: named.get(query, []),
+            rows=lambda *_: [],
+            databases=lambda: {"5": "app"},
+            execute=lambda _: "160004",
+        )
+        with mock.patch.object(needs, "load_error", return_value="could not access file"):
+            found = needs.Needs(*json.loads(commands.needs()))
+        self.assertEqual(found.libraries, ["$libdir/postgis", "auto_explain"])
+
     def test_a_tag_counts_only_where_patroni_obeys_it(self):
         self.config["synchronous_mode"] = True
         for tag, before, first in (
@@ -119,6 +135,16 @@ class Upgrades(unittest.TestCase):
         with mock.patch.object(base, "parameter_names", {"/old": set(), "/new": set(recent)}.get):
             self.assertEqual(upgrade._parameters("/old"), {"wal_level": "logical"})
             self.assertEqual(upgrade._parameters("/new"), {"wal_level": "logical", **recent})
+
+    def test_replicas_must_not_find_an_old_timeline(self):
+        with tempfile.TemporaryDirectory() as data:
+            (kept := Path(data, "100%")).mkdir()
+            (kept / "000000010000000000000002").touch()
+            archive.require_no_old_timeline("cp 100%%/%f %p", data)
+            (kept / "00000002.history").touch()
+            archive.require_no_old_timeline("true", data)
+            with self.assertRaisesRegex(Refusal, "at a new location"):
+                archive.require_no_old_timeline("cp 100%%/%f %p", data)
 
     def test_icu_rules_are_kept(self):
         template = dict.fromkeys(("encoding_name", "datcollate", "datctype", "datlocale"), "x")

@@ -89,6 +89,12 @@ class Needs(NamedTuple):
             extensions.update(member.column("SELECT extname FROM pg_extension", name))
         return needs._replace(libraries=sorted(libraries), extensions=sorted(extensions))
 
+    @classmethod
+    def named(cls, member: Member) -> Needs:
+        """Also with every library that a setting or a slot names."""
+        needs = cls.in_full(member)
+        return needs._replace(libraries=sorted({*needs.libraries, *member.column(CONFIGURED)}))
+
     def compare(self, bin_dir: str) -> dict[str, str]:
         """Refuses what is missing there. Returns, by provider, a collation with another version."""
         changes = {}

@@ -16,7 +16,7 @@ from reprise_patroni.postgres import backrest, carry, places
 from reprise_patroni.postgres.needs import Needs
 from reprise_patroni.postgres.server import control_data, parameter_names
 from reprise_patroni.refusal import require
-from reprise_patroni.replacement import question, slots
+from reprise_patroni.replacement import archive, question, slots
 from reprise_patroni.replacement.base import (
     Given,
     Replacement,
@@ -91,6 +91,8 @@ class UpgradePlan(Replacement):
                 {**{p.final: 0 for p in self.places}, self.data.final: 3 * catalogs}, "make room"
             )
         else:
+            fetch = member.execute("SHOW restore_command")
+            archive.require_no_old_timeline(fetch, self.data.present)
             plan.cloned = self._reason_to_clone()
             self._check_space_for_clone()
         return plan.dump()

@@ -21,10 +21,11 @@ class Versions(Rollout):
         self._require_target(self._installed(), version)
 
     def needs(self) -> str:
-        """The leader's, unless it is outside the run and admits no other member."""
+        """The leader's. If that is outside the run and admits no other member, all that the
+        catalogs name counts: a replica can't tell what the leader has."""
         with contextlib.suppress(Refusal):
             return json.dumps(Needs.of(self._leader(self._read())))
-        return json.dumps(Needs.of(self.member))
+        return json.dumps(Needs.named(self.member))
 
     def provides(self, needs: str) -> None:
         Needs(*json.loads(needs)).require_same(os.path.dirname(self.server_program()))
