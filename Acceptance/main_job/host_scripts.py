@@ -6,7 +6,8 @@ import subprocess
 from pathlib import Path
 
 ACTIONS = Path(__file__).resolve().parents[2] / "Sources/Resources/Actions"
-PARTS = "files acl inode history write plain sshd edit turn merge compare undo line login stash"
+PARTS = """files acl inode history write plain sshd hba edit turn merge compare undo line login
+    carry stash"""
 SHELLS = ["dash", "bash", "busybox"]
 # One for each awk, where the shell's part is the same in all cases.
 AWK_SHELLS = ["dash", "busybox"]

@@ -12,6 +12,9 @@ static const struct {
   {"Actions/acl.sh", (Text){
 #embed "Actions/acl.sh" suffix(, 0)
   }},
+  {"Actions/carry.sh", (Text){
+#embed "Actions/carry.sh" suffix(, 0)
+  }},
   {"Actions/compare.sh", (Text){
 #embed "Actions/compare.sh" suffix(, 0)
   }},
@@ -26,6 +29,9 @@ static const struct {
   }},
   {"Actions/handover.sh", (Text){
 #embed "Actions/handover.sh" suffix(, 0)
+  }},
+  {"Actions/hba.sh", (Text){
+#embed "Actions/hba.sh" suffix(, 0)
   }},
   {"Actions/history.sh", (Text){
 #embed "Actions/history.sh" suffix(, 0)

@@ -47,7 +47,7 @@ import Testing
       Resource.history, Resource.compare, Resource.undo,
       Resource.edit, Resource.sshd, Resource.turn, Resource.merge, Resource.login,
       Resource.lot, Resource.left, Resource.report,
-      Resource.handover,
+      Resource.handover, Resource.carry, Resource.hba,
     ]
     for file in files {
       let whole = String(decoding: file, as: UTF8.self)

@@ -1,4 +1,4 @@
-# Sets and removes lines of a text file. Needs files.sh and sshd.sh before it.
+# Sets and removes lines of a text file. Needs files.sh, sshd.sh and hba.sh before it.
 #
 # In:  reprise_edits   four lines for each edit: `set` or `remove`, `[` and an INI section, an extended regular expression,
 #                      and the line. Any but the first may be empty. After `set`, a blank and another expression name the line
@@ -34,7 +34,7 @@ reprise_edit() {
     10) echo "no line of $_path matches the pattern of \`before\`" ;;
     11) echo "$_path has this setting only in a Match block: indent the line to edit it there, or move it above the blocks" ;;
     12) ;;
-    13) echo "the rule would have no effect in $_path, since an earlier one decides all its connections otherwise: add \`before\`" ;;
+    13) echo "the rule would not take effect in $_path, since an earlier one decides its connections otherwise: add \`before\`" ;;
     *) echo "$_path can't be read, or a pattern for it is invalid" ;;
   esac >&2
   exit 65
@@ -73,7 +73,6 @@ reprise_match() {
 #   mayBeKey      whether a line that is indented below the line `first` could also be a key or a flag of its own
 #   isOpenValue   whether the value that starts in the line `first` lacks a closing bracket or quote before the line n
 #   dropRest      removes the lines that continue the line n, but for those that an edit sets
-#   requireReach  exits if a rule for pg_hba.conf stands below one that certainly hides it, and has another method
 #   indentation   what a new line must keep, so that an indented line after it does not become its continuation
 reprise_apply_edits() {
   case $_path in
@@ -86,7 +85,8 @@ reprise_apply_edits() {
   esac
   case $_path in *.ini | *.cfg) _is_ini=1 ;; *) _is_ini=0 ;; esac
   reprise_define_sshd_rules
-  reprise_edits=$reprise_edits _path=$_path LC_ALL=C awk -v dialect="$_dialect" -v isIni="$_is_ini" -v isRepeat="${_is_repeat-}" "$_sshd_rules"'
+  reprise_define_access_rules
+  reprise_edits=$reprise_edits _path=$_path LC_ALL=C awk -v dialect="$_dialect" -v isIni="$_is_ini" -v isRepeat="${_is_repeat-}" "$_sshd_rules$_access_rules"'
     function trim(text) { sub(/^[ \t]+/, "", text); sub(/[ \t]+$/, "", text); return text }
     function withoutTail(text) { sub("([ \t\r]|\302\240)+$", "", text); return text "" }
     function hasKey(text) { return index(text, "=") || dialect == "" && text ~ /:[ \t]|:$/ }
@@ -178,32 +178,6 @@ reprise_apply_edits() {
         if (n in head || n in header || n in wanted || n in taken || n in gone || text[n] ~ /^[ \t]*[#;]/) continue
         if (verb[e] == "set" ? !covers(e, n) || !hasKey(line[e]) && name == key(line[e]) : tolower(within[n]) != tolower(section[e])) continue
         if (resembles(text[n], name) && (key(text[n]) != key(line[e]) || !covers(e, n))) exit 8
-      }
-    }
-    function readRule(text, field) {
-      sub(/#.*/, "", text); sub(/\r$/, "", text); sub(/^[ \t]*local[ \t]+[^ \t]+[ \t]+[^ \t]+/, "& all", text); sub(/scram-sha-256/, "md5", text)
-      return text !~ /["\\]/ && split(text, field, " ") >= 5 && field[1] ~ /^(local|host)/ && field[5] !~ /[.:]/
-    }
-    function network(address, bits, byte, number) {
-      split(address, byte, "[./]")
-      for (number = ((byte[1] * 256 + byte[2]) * 256 + byte[3]) * 256 + byte[4]; bits++ < 32;) number /= 2
-      return int(number)
-    }
-    function hasAddress(wide, narrow, bits) {
-      if (wide == narrow || wide == "all" || wide ~ "^0?::0?/0$" && narrow ~ /:/) return 1
-      if (wide !~ "^[0-9.]+/[0-9]+$" || narrow !~ "^[0-9.]+/[0-9]+$") return 0
-      bits = substr(wide, index(wide, "/") + 1) + 0
-      return bits <= substr(narrow, index(narrow, "/") + 1) + 0 && network(wide, bits) == network(narrow, bits)
-    }
-    function requireReach(e, all, n, size, rules, own, other) {
-      if (!readRule(line[e], own)) return
-      size = split(all, rules, "\n")
-      for (n = 1; n <= size; n++) {
-        if (!readRule(rules[n], other) || other[1] != own[1] && (other[1] != "host" || own[1] == "local")) continue
-        if (other[2] != own[2] && (other[2] != "all" || own[2] ~ /replication|@/) || other[3] != own[3] && other[3] != "all") continue
-        if (!hasAddress(other[4], own[4])) continue
-        if (other[5] != own[5]) exit 13
-        return
       }
     }
     function indentation(n, m) {

@@ -1,4 +1,4 @@
-# Moves files aside under the run's name, and back. Needs files.sh, acl.sh and login.sh before it.
+# Moves files aside under the run's name, and back. Needs files.sh, acl.sh, login.sh and carry.sh before it.
 #
 # In:  reprise_globs    one pattern a line, which begins with / or ~/
 #      reprise_to       the destination, or empty: beside the pattern's directory
@@ -168,6 +168,8 @@ reprise_device() {
 reprise_must_stay() {
   for staying; do
     holder=${staying#"$directory"/}
+    # No pattern moves this one.
+    [ "${holder%%/*}" != .reprise-stash ] || continue
     if [ -n "$reprise_to" ] && [ "$holder" != "$staying" ] && reprise_matches "${holder%%/*}"; then
       echo "refused: $line would move its own destination; choose one outside $directory" >&2
       exit 64
@@ -187,6 +189,11 @@ reprise_find_lifetime() {
 
 # The stash is the only copy of its files, so the host must keep it as long as it would have kept them.
 reprise_require_lasting_place() {
+  if [ -n "$reprise_to" ] && [ -n "${reprise_in_container-}" ] && ! (reprise_find_volume "$place/.") && reprise_find_volume "$directory/."; then
+    echo "refused: $directory is on a volume and ${place%/*} is not, so its files would be lost with the container;" \
+      "choose a directory on a volume, such as: to \"$_real/.reprise-stash\"" >&2
+    exit 64
+  fi
   reprise_find_lifetime "$place"
   [ "$lifetime" -lt 2 ] || return 0
   set -- "$lifetime"
@@ -278,86 +285,6 @@ reprise_lots() {
   IFS=$lots_ifs
   if [ "$#" -gt 0 ]; then reprise_carry "$lots_into" "$@"; fi
 }
-
-# Moves the other arguments into $1: by rename, or across filesystems by copy, comparison and removal. A copy
-# gets its name once its content is synced, and the original is removed once that name is synced. So after a
-# power cut every file is complete on at least one side. Each lot costs two syncs.
-reprise_carry() {
-  carry_into=$1
-  shift
-  if [ "$here" = "$there" ]; then
-    mv -- "$@" "$carry_into/"
-    return
-  fi
-  source=${1%/*}
-  if [ -n "${is_stashing-}" ]; then reprise_require_way_back "$@"; fi
-  cd -P -- "$carry_into" || exit
-  reprise_clear_closed .reprise-part
-  reprise_enter_closed .reprise-part
-  reprise_require_no_default_acl
-  # Only an explicit --preserve makes cp fail when it can't copy an attribute.
-  if [ -n "${is_stashing-}" ] && reprise_has_gnu_cp; then
-    reprise_copy_exactly -a --preserve=xattr -- "$@" .
-  else
-    cp -a -- "$@" .
-  fi
-  for carried in "$@"; do
-    shift
-    set -- "$@" "./${carried##*/}"
-  done
-  reprise_complete_copies "$source" "$@"
-  if [ "$(reprise_sum "$source" "$@")" != "$(reprise_sum . "$@")" ]; then
-    echo "the copy of the files of $directory differs in content, owner or mode: the originals were not removed" >&2
-    exit 74
-  fi
-  reprise_sync -f .
-  mv -- "$@" ..
-  reprise_leave_closed
-  reprise_sync -f .
-  # Rename before deleting, so that an interruption leaves no half-deleted directory under its old name.
-  cd -P -- "$source" || exit
-  reprise_clear_closed .reprise-gone
-  reprise_enter_closed .reprise-gone
-  for carried in "$@"; do
-    shift
-    set -- "$@" "../${carried#./}"
-  done
-  # If one entry can't be moved, the others are still removed: their copies are complete.
-  carry_status=0
-  mv -- "$@" . || carry_status=$?
-  reprise_leave_closed
-  return "$carry_status"
-}
-
-reprise_require_no_default_acl() {
-  reprise_stop_inheriting && return
-  reprise_leave_closed
-  reprise_refuse "copies of the files of $directory would inherit a default ACL; install acl or attr"
-}
-
-# Refuses to copy the arguments, entries of `source`, unless a rollback can copy them back with the same permissions.
-reprise_require_way_back() {
-  if reprise_may_hide_acl "$@"; then
-    reprise_refuse "group permissions in $directory may be the masks of ACLs, which a copy would lose; install acl or attr"
-  fi
-  cd -P -- "$source" || exit
-  reprise_may_have_default_acl || return 0
-  reprise_enter_closed .reprise-gone
-  reprise_require_no_default_acl
-  reprise_leave_closed
-}
-
-# Prints a checksum of the names and contents of the other arguments, relative to the directory $1. When
-# stashing it covers owners and modes too, since a rollback could not restore what the copy has lost.
-reprise_sum() (
-  cd -P -- "$1" || exit
-  shift
-  {
-    find "$@" -exec stat -c "%n${is_stashing:+ %f %u %g}" {} + | LC_ALL=C sort
-    find "$@" -type f -exec "$reprise_summer" {} + | LC_ALL=C sort
-    find "$@" -type l -exec stat -c %N {} + | LC_ALL=C sort
-  } | reprise_digest
-)
 
 # Whether the stashed entry $1 is only a copy, whose original a failed step could not remove.
 reprise_never_left() {

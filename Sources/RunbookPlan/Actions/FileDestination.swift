@@ -4,7 +4,7 @@ struct FileDestination: Sendable {
     Resource.files, Resource.acl, Resource.inode,
     Resource.history,
     Resource.write, Resource.plain,
-    Resource.sshd, Resource.edit, Resource.turn, Resource.merge,
+    Resource.sshd, Resource.hba, Resource.edit, Resource.turn, Resource.merge,
     Resource.compare, Resource.undo,
   ]
   static let rollback: BuiltInRollback = BuiltInRollback(

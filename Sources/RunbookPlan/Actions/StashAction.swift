@@ -38,6 +38,8 @@ struct StashAction: ActionKind {
   private func call(_ function: String) -> ActionProgram {
     .builtIn(
       function,
-      library: [Resource.files, Resource.acl, Resource.sshd, Resource.login, Resource.stash])
+      library: [
+        Resource.files, Resource.acl, Resource.sshd, Resource.login, Resource.carry, Resource.stash,
+      ])
   }
 }

@@ -3,11 +3,13 @@ import Resources
 /// The files of `Sources/Resources`, which are linked into the program.
 package enum Resource {
   package static let acl: [UInt8] = bytes(of: "Actions/acl.sh")
+  package static let carry: [UInt8] = bytes(of: "Actions/carry.sh")
   package static let compare: [UInt8] = bytes(of: "Actions/compare.sh")
   package static let difference: [UInt8] = bytes(of: "Actions/difference.sh")
   package static let edit: [UInt8] = bytes(of: "Actions/edit.sh")
   package static let files: [UInt8] = bytes(of: "Actions/files.sh")
   package static let handover: [UInt8] = bytes(of: "Actions/handover.sh")
+  package static let hba: [UInt8] = bytes(of: "Actions/hba.sh")
   package static let history: [UInt8] = bytes(of: "Actions/history.sh")
   package static let inode: [UInt8] = bytes(of: "Actions/inode.sh")
   package static let left: [UInt8] = bytes(of: "Actions/left.sh")

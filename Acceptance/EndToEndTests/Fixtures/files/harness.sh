@@ -3,7 +3,7 @@
 # shellcheck shell=sh disable=SC1090
 
 top=$PWD
-for part in files acl inode history write plain sshd edit turn merge compare undo login stash report lock difference; do
+for part in files acl inode history write plain sshd hba edit turn merge compare undo login carry stash report lock difference; do
   cat "${0%/*}/../../../../Sources/Resources/Actions/$part.sh"
 done > library
 echo 'content() { echo new; }' >> library
