@@ -65,7 +65,6 @@ EVERY_SHELL = [
     ("sh -c \"sh -c 'cat missing | gzip > out'\"", FAILS),
     ('x=`sh -c "cat missing | cat"`', FAILS),
     ("echo missing | xargs -I{} sh -c 'cat {} | gzip > out'", FAILS),
-    ("env bash <<'END'\ncat\n1|alice\nEND", "1|alice"),
     ("env HOME=/var/lib/psql sh -c 'cat missing | gzip > out'", FAILS),
     ("docker() { shift 2; \"$@\"; }; docker exec mysql sh -c 'cat missing | gzip > out'", FAILS),
     ("psql() { echo \"$3\"; }; psql dash -c 'SELECT 1 | 2'", "SELECT 1 | 2"),
@@ -83,12 +82,12 @@ EVERY_SHELL = [
     ("sudo() { sh; }; sudo su - mysql <<END\ncat missing | gzip > out\nEND", FAILS),
     ("ssh() { sh; }; ssh db 'bash -s' <<END\ncat missing | gzip > out\nEND", FAILS),
     ("sudo() { cat; }; sudo -u app psql sh <<END\na | b\nEND", "a | b"),
-    ("bash <<END\npsql() { cat; }\npsql app\nSELECT 1 | 2\nEND", "SELECT 1 | 2"),
     ("sh -e <<END\npsql() { :; }\npsql -Atc x\ncat missing | gzip > out\nEND", FAILS),
     ("runuser() { cat; }; runuser --user app -- cat <<END\na | b\nEND", "a | b"),
-    ("bash <<END\ndd status=none\na | b\nEND", "a | b"),
-    ("bash <<END\npsql() { cat; }\npsql -hlocalhost app\na | b\nEND", "a | b"),
+    ("bash -e <<END\nsqlite3() { :; }\nsqlite3 db .dump\ncat missing | gzip > out\nEND", FAILS),
+    ("bash -e <<END\nexec 2> >(tee log)\ncat missing | rev > out\nEND", FAILS),
     ("sh -e <<END\npsql() { :; }\npsql -XqAtc x\ncat missing | gzip > out\nEND", FAILS),
+    ("sh -e <<END\npsql() { :; }\npsql -1f x\ncat missing | split\nEND", FAILS),
     ("echo 'cat' > script; sh script <<END\na | b\nEND", "a | b"),
     ("sh 3<<END -c 'cat <&3'\na | b\nEND", "a | b"),
     ("cat <<END; echo : | sh\na | b\nEND", "a | b"),
@@ -109,6 +108,7 @@ EVERY_SHELL = [
     ("runuser() { echo \"$6\"; }; runuser -u app -- query -c 'a | b'", "a | b"),
 ]
 BASH = [
+    ("sh <<< 'cat missing | gzip > out'", FAILS),
     ("n=$LINENO; true |\n  cat\necho $((LINENO - n)) | cat", "2"),
     ("set -o pipefail; cat big | head -n 1", "1"),
     ("set -E; trap 'echo failed' ERR; cat big | head -n 1", "1"),
@@ -194,3 +194,11 @@ def test_bash_judges_a_job_that_may_be_killed(desk):
     code = "cat missing | gzip > out & job=$!; trap 'kill $job' TERM; wait $job"
     desk.write("work", f'shell is "bash" step s {{ run `{code}` no rollback "a test" }}')
     desk.run(status=1)
+
+
+@pytest.mark.parametrize("reader", ["cat", "psql -hlocalhost app", "dd status=none", "sqlite3 db"])
+def test_a_bar_that_may_be_data_is_refused(desk, reader):
+    code = f"touch ran; bash -e <<END\n{reader}\n1 | sort\nEND"
+    desk.write("work", f'step s {{ run ```\n{code}\n```\nno rollback "a test" }}')
+    assert "data for a command above it" in desk.reprise("run", "work", status=65)
+    assert not (desk.runbooks / "ran").exists()

@@ -26,8 +26,12 @@ import Testing
     "dump | gzip & job=$!\ntrap 'kill $job' EXIT\nwait $job",
     "dump | gzip &\njob=$!\n(sleep 9; kill \"$job\") &\nwait \"$job\" || exit 1",
     "sh -c 'dump | gzip & trap \"kill %1\" TERM; wait $!'",
-    "bash <<END\n./import\n1|alice\nEND", "bash <<END\nsqlite3 db\nSELECT 1 | 2;\nEND",
-    "bash <<END\nlog() { tee -a log; }\ndump | gzip\nEND", "x=`sh <<END\na | b\nEND\n`",
+    "bash -e <<END\n./import\n1|alice\nEND", "bash -e <<END\nduckdb db\nSELECT 1 | 2;\nEND",
+    "bash -e <<END\nlog() { tee -a log; }\ndump | gzip\nEND", "x=`sh <<END\na | b\nEND\n`",
+    "bash -e <<END\npsql\n1|alice\nEND", "bash -e <<END\ncrontab -\n0 3 * * * dump | gzip\nEND",
+    "bash -e <<END\nwhile read a; do b; done\ndump | gzip\nEND", "echo 'dump | gzip' | sudo sh",
+    "bash -e <<END\nsqueeze() {\nsort -u\n}\na | squeeze\nEND",
+    "a | b & job=$!\ntrap 'kill $job' EXIT\nwait $job || echo failed > result",
   ])
   func aPipelineThatCannotBeCheckedIsRefused(_ code: String) {
     #expect(codes(running(code)) == [.uncheckedPipeline])
@@ -37,9 +41,13 @@ import Testing
     "tail -f a | grep b & job=$!\nwork\nkill $job\nwait $job || test $? = 143",
     "tail -f a | grep b & job=$!\ntrap 'kill $job' EXIT\nwait $job 2>&1 || true",
     "tail -f a | grep b & job=$!\nwork & other=$!\nwait $other\nkill $job",
-    "bash <<END\nmkdir d\na|b\nc | gzip || e\nEND", "bash <<END\n./a </dev/null\nb | c\nEND",
-    "tail -f a | grep b & job=$!\ntrap 'kill $job' EXIT\nwait $job || echo stopped",
-    "bash <<END\npsql\n1|alice\nEND",
+    "bash -e <<END\nmkdir d\na|b\nc | gzip || e\nEND", "bash -e <<END\n./a </dev/null\nb | c\nEND",
+    "bash -e <<END\ndate\nls | while read a; do b; done\nls | tac\nEND",
+    "bash -e <<END\n{\nsqueeze() {\nsort -u\n}\na | squeeze\n}\nEND",
+    "bash <<END\npsql\nSELECT 1;\nEND",
+    "bash <<END\na &&\nb\nEND", "su - app <<END\nset +e\na\nb\nEND",
+    "ssh db 'bash -es' <<END\na\nb\nEND",
+    "sh -c 'cd /srv && a; b'", "sh -ec 'cd /srv; a'", "sh -c 'a; b'", "echo 'a | b' | tee sh",
     "echo a | load", "printf a |\n  sed s/a/b/ |\n  load", "dump | gzip || true",
     "{ dump || true; } | gzip", "dump | gzip", #"x=`a | sed 's/\\/-/'`"#,
     "#!/bin/zsh\nset -eo pipefail\na | b",
@@ -64,6 +72,26 @@ import Testing
   func anInterpreterLineLosesErrexit(_ code: String) {
     #expect(codes(running(code)) == [.lostErrexit])
     #expect(codes(running(code), site: bash) == [.lostErrexit])
+  }
+
+  @Test(arguments: [
+    "sudo -u app bash <<END\ndump > new\nrm old\nEND", "cat <<END | ssh db sh\na\nb\nEND",
+    "sh -c 'cd /srv/cache; rm -r *'", "su - app -c 'cd data\nrm -r old'",
+  ])
+  func aScriptForAnotherShellLosesItToo(_ code: String) {
+    #expect(codes(running(code)) == [.lostErrexit])
+  }
+
+  @Test func aJobThatAFunctionStartsIsJudgedToo() {
+    let library: String = "shell `begin() { dump | gzip & job=$!; }`\n"
+    let code: String = "begin\ntrap 'kill $job' EXIT\nwait $job"
+    #expect(codes(running(code), site: library) == [.uncheckedPipeline])
+    #expect(codes(running(code + " || true"), site: library) == [])
+  }
+
+  @Test func noErrorIsTurnedIntoANoThatLetsTheRunPass() {
+    #expect(codes("step s { check not `systemctl is-active app || exit 1` }") == [.guardNegation])
+    #expect(codes("step s { check `systemctl is-active app || exit 1` }") == [])
   }
 
   @Test(arguments: [

@@ -40,8 +40,10 @@ import Testing
   ])
   func unlessDoesNotHideTheApplyThatAnEarlierRunLeftPending(_ body: String) async throws {
     try await Workplace().expect(
-      body.replacing("GUARD", with: "unless not `grep -qs old HERE/app/conf || exit 1`")
-        .replacing("APPLY", with: "apply `test -e HERE/ready; echo >> HERE/loaded`"),
+      body.replacing(
+        "GUARD", with: "unless not `grep -qs old HERE/app/conf || exit $(($? == 2 ? 1 : $?))`"
+      )
+      .replacing("APPLY", with: "apply `test -e HERE/ready; echo >> HERE/loaded`"),
       #"""
       mkdir app; echo old > app/conf; echo new > new; ends 1 run work; ends 1 run work
       touch ready; ends 0 run work; has loaded '\n'

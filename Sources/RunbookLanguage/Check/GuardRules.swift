@@ -4,6 +4,17 @@ import RunbookPlan
 struct GuardRules: FilePass {
   let scope: FileScope
 
+  /// `|| exit 1` turns every failure into a no, also that of a missing tool.
+  func checkConversion(in text: String, _ code: CodeSyntax, _ role: CodeContext.Role) {
+    guard role == .openGuard, let found = text.firstRange(of: #/\|\| *exit 1\s*$/#),
+      !text.hasPrefix("test "), !text.hasPrefix("[")
+    else { return }
+    report(
+      .guardNegation, "with `|| exit 1`, a missing tool or any other error would count as a no",
+      mark(text[..<found.lowerBound].utf8.count, in: code),
+      help: "convert only the status that means no, as in `|| exit $(($? == 3 ? 1 : $?))`")
+  }
+
   func checkGuard(_ shell: ShellCode, _ code: CodeSyntax, _ role: CodeContext.Role) {
     guard role == .check || role == .openGuard else { return }
     for offset in shell.negations { reportNegation(mark(offset, in: code)) }

@@ -14,6 +14,32 @@ struct ShellRules: FilePass {
         at: place(offset, syntax), help: "remove the spaces and tabs before and after the word")
     }
     if role != .shell, role != .secret { checkErrexit(in: code, shell, syntax) }
+    checkHandedScripts(in: code, syntax)
+  }
+
+  private func checkHandedScripts(in code: Code, _ syntax: CodeSyntax) {
+    let script: HandedScript? = HandedScript.all(in: code.text).first { script in
+      let options: [String] = Array(
+        script.launcher.drop { !ShellCode.shells.contains(Self.name(of: $0)) })
+      return script.goesOn
+        && !options.contains { Self.namesErrexit(Self.unquoted($0)) && !$0.contains(";") }
+        && !Self.settings(in: script.text).contains(where: Self.namesErrexit)
+    }
+    guard let script else { return }
+    reject(
+      .lostErrexit,
+      "this script gets a shell of its own, which continues after a command has failed",
+      at: place(script.offset, syntax),
+      help: "begin the script with `set -e`, or with `set +e` if it checks each status itself")
+  }
+
+  /// `ssh` takes a command and its options in one word.
+  private static func name(of word: String) -> String {
+    String(unquoted(word).prefix { $0 != " " }.split(separator: "/").last ?? "")
+  }
+
+  private static func unquoted(_ word: String) -> Substring {
+    word.filter { !"'\"".contains($0) }[...]
   }
 
   private func checkDialect(
@@ -57,7 +83,10 @@ struct ShellRules: FilePass {
 
   /// The `set` commands in the code and in what it calls.
   private func settings(of code: Code, _ shell: ShellCode) -> [Substring] {
-    let text: String = code.text + "\n" + library.text(reachedBy: shell.commands.map(\.name))
+    Self.settings(in: code.text + "\n" + library.text(reachedBy: shell.commands.map(\.name)))
+  }
+
+  private static func settings(in text: String) -> [Substring] {
     let keywords: [Substring] = ["do", "else", "then"]
     return text.split(separator: "\n").flatMap { line in
       line.prefix { $0 != "#" }.split(whereSeparator: ";&|(){".contains)

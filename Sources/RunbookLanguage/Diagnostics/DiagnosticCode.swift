@@ -367,7 +367,7 @@ extension DiagnosticCode {
       """
     `! command` succeeds whenever the command fails, even if the tool is missing or the daemon \
     is down. `not` before the code swaps only "holds" and "does not hold"; any other exit status \
-    remains "cannot tell".
+    remains "cannot tell". In `unless` and under `not`, a final `|| exit 1` has the same flaw as `!`.
     """,
     .guardPipeline:
       """
@@ -401,7 +401,9 @@ extension DiagnosticCode {
       """
     Code without a `#!` line stops at the first command that fails. With one, it runs as that \
     line says, and only its last command decides. Add `set -eu`, or remove the line and declare \
-    `shell is "bash"`. `set +e` says that the code checks each status itself.
+    `shell is "bash"`. `set +e` says that the code checks each status itself. A script that \
+    the code hands to another shell needs one of the two as well, if it is a here-document of \
+    several lines, or if commands follow a `cd`.
     """,
     .bashSyntax:
       """

@@ -50,6 +50,7 @@ struct CodeLowering: FilePass {
     AnswerRules(scope: scope).checkPipelines(shell, syntax)
     variableRules.checkReads(shell, syntax, context)
     guardRules.checkGuard(shell, syntax, context.role)
+    guardRules.checkConversion(in: code.text, syntax, context.role)
     if wantsCommands { guardRules.checkCalls(shell, syntax, context) }
     return code
   }

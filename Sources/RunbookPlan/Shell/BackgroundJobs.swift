@@ -38,10 +38,16 @@ struct BackgroundJobs {
     let code: ShellCode = ShellCode(text + "\n" + library, wantsCommands: true)
     let jobs: BackgroundJobs = BackgroundJobs(of: code, in: bytes)
     let size: Int = text.utf8.count
-    return code.pipelines.first {
-      $0.isInBackground && $0.range.upperBound <= size && jobs.mayBeKilled($0)
-        && jobs.isAwaited($0, before: size)
-    }?.range.lowerBound
+    let calls: [ShellCode.Command] = code.commands.filter { $0.offset < size }
+    return code.pipelines.lazy.filter { $0.isInBackground && jobs.mayBeKilled($0) }.compactMap {
+      job in
+      // A job of a function begins where the code calls that.
+      let function: String? = code.functions.last { $0.range.contains(job.range.lowerBound) }?.name
+      let start: Int? =
+        job.range.upperBound <= size
+        ? job.range.lowerBound : calls.first { $0.name == function }?.offset
+      return start.flatMap { jobs.isAwaited(job, in: $0..<size) ? $0 : nil }
+    }.first
   }
 
   func isJudged(_ job: Pipeline) -> Bool {
@@ -58,15 +64,15 @@ struct BackgroundJobs {
   }
 
   /// A `wait` right after a `kill`, or before `|| true`, only collects the process.
-  private func isAwaited(_ job: Pipeline, before end: Int) -> Bool {
+  private func isAwaited(_ job: Pipeline, in rest: Range<Int>) -> Bool {
     let name: String? = variable(of: job)
     func mayName(_ call: Call) -> Bool {
       name.map { SecretFlow.words(of: call.arguments).contains($0) } ?? true
     }
     return waits.contains { wait in
-      (job.range.upperBound..<end).contains(wait.offset) && mayName(wait)
+      rest.contains(wait.offset) && mayName(wait)
         && (wait.arguments.contains(where: "$%".contains) || wait.arguments.contains("-n"))
-        && !["|| true", "|| :", "|| echo"].contains(where: wait.rest.hasPrefix)
+        && !["|| true", "|| :"].contains(where: wait.rest.hasPrefix)
         && !kills.contains { mayName($0) && isJustBefore($0, wait) }
     }
   }

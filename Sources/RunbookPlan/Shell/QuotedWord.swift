@@ -35,15 +35,10 @@ struct QuotedWord {
         scanner.index += 1
         meant = next == 0x0A ? nil : next
       case (.bare, "$") where next == UInt8(ascii: "'"): return nil
-      case (_, "$"), (_, "`"):
-        scanner.index = start
-        scanner.expandable(byte)
-        if scanner.index > start + 1 { meant = Self.unknown }
+      case (_, "$"), (_, "`"): meant = Self.expansion(at: start, &scanner)
       default: break
       }
-      guard let meant else { continue }
-      value.append(meant)
-      places.append((start..<scanner.index, quoting))
+      add(meant, writtenAt: start..<scanner.index, quoting)
     }
   }
 
@@ -60,17 +55,27 @@ struct QuotedWord {
       case "\\" where "$`\\\n".utf8.contains(next):
         scanner.index += 1
         meant = next == 0x0A ? nil : next
-      case "$", "`":
-        scanner.index = start
-        scanner.expandable(byte)
-        if scanner.index > start + 1 { meant = Self.unknown }
+      case "$", "`": meant = Self.expansion(at: start, &scanner)
       default: break
       }
-      guard let meant else { continue }
-      value.append(meant)
-      places.append(
-        (start..<scanner.index, document.isQuoted ? .literalDocument : .expandedDocument))
+      add(
+        meant, writtenAt: start..<scanner.index,
+        document.isQuoted ? .literalDocument : .expandedDocument)
     }
+  }
+
+  /// Scans what a `$` or a backtick begins. A `$` that begins nothing stands for itself.
+  private static func expansion(at start: Int, _ scanner: inout ShellScanner) -> UInt8 {
+    let sign: UInt8 = scanner.bytes[start]
+    scanner.index = start
+    scanner.expandable(sign)
+    return scanner.index > start + 1 ? unknown : sign
+  }
+
+  private mutating func add(_ byte: UInt8?, writtenAt range: Range<Int>, _ quoting: Quoting) {
+    guard let byte else { return }
+    value.append(byte)
+    places.append((range, quoting))
   }
 
   /// Where the byte at this offset of the value is written; nil after the last.

@@ -21,7 +21,9 @@ package struct ShellCode: Sendable {
   package var obscurePipelines: [Int] = []
   /// The words with a `|` that it has a shell run.
   var nested: [NestedCode] = []
-  /// Collected only where a here-document may be a script.
+  /// The commands that print a pipeline into a shell.
+  var printedPipelines: [Int] = []
+  /// Collected only where a shell may read a script from its input.
   var simpleCommands: [SimpleCommand] = []
   var documents: [ScriptDocument] = []
   /// The `|` in the here-documents of shells that may be data for an earlier command.
@@ -65,13 +67,25 @@ package struct ShellCode: Sendable {
     var scanner = ShellScanner(Array(text.utf8))
     scanner.wantsCommands = wantsCommands
     scanner.wantsNestedCode = text.hasByte { $0 == UInt8(ascii: "|") }
-    scanner.wantsSimpleCommands = scanner.wantsNestedCode && scanner.bytes.contains("<<".utf8)
+    scanner.wantsSimpleCommands =
+      scanner.wantsNestedCode && ["<<", "echo ", "printf "].contains { scanner.bytes.contains($0.utf8) }
     scanner.run()
     self = scanner.found
     for document in scanner.found.documents {
       guard let (code, doubt) = document.code(among: scanner.found, in: scanner.bytes) else { continue }
       nested.append(code)
       if let doubt { doubtfulBars.append(doubt) }
+    }
+    for (position, command) in simpleCommands.enumerated() {
+      if let word = command.hereString, let runner = command.shellOfInput {
+        nested.append(NestedCode(range: word, runner: runner))
+      }
+      // What `echo` prints of a backslash differs between the shells, so such code can't be rewritten.
+      if ["echo", "printf"].contains(command.words[0]), self.command(after: position)?.shellOfInput != nil,
+        command.words.contains(where: Self.spellsPipeline)
+      {
+        printedPipelines.append(command.offset)
+      }
     }
     pipelines = scanner.pipelines.found
     obscurePipelines += pipelines.filter { $0.stages.count > StrictPipelines.mostStages }.map(\.range.lowerBound)
@@ -83,6 +97,11 @@ package struct ShellCode: Sendable {
         obscurePipelines.append(code.range.lowerBound)
       }
     }
+  }
+
+  private static func spellsPipeline(_ word: String) -> Bool {
+    let bytes: [UInt8] = Array(word.utf8)
+    return QuotedWord(bytes.indices, in: bytes).map { !ShellCode($0.text).pipelines.isEmpty } == true
   }
 
   /// For each pipeline whose status `StrictPipelines` may change: the commands that it joins.

@@ -22,6 +22,8 @@ struct ShellScanner {
   var wantsCommands = false
   var wantsNestedCode: Bool = false
   var wantsSimpleCommands: Bool = false
+  /// Whether nested code and here-documents count only if they have a `|`.
+  var wantsOnlyPipelines: Bool = true
   /// Functions whose body is being read, outermost first, each with the brace depth of its body.
   var openFunctions: [(name: String, start: Int, braces: Int)] = []
   /// A function whose body comes next.
@@ -279,6 +281,10 @@ struct ShellScanner {
     if start > 1, isDigit(bytes[start - 1]), bytes[start - 1] != UInt8(ascii: "0"), bytes[start - 2] <= 0x20 { return }
     found.simpleCommands[command].hasInput = true
     let sign = bytes[start..<index].prefix { $0 == UInt8(ascii: "<") }
+    if sign.count == 3 {
+      let word: ArraySlice<UInt8> = bytes[sign.endIndex..<index].drop { $0 <= 0x20 }
+      found.simpleCommands[command].hereString = word.startIndex..<word.endIndex
+    }
     guard sign.count == 2, !hereDocuments.isEmpty, !pipelines.isLenient else { return }
     hereDocuments[hereDocuments.count - 1].command = command
   }
@@ -286,11 +292,15 @@ struct ShellScanner {
   private mutating func noteNestedCode(_ text: String?, from start: Int, _ position: inout Position) {
     if wantsSimpleCommands { noteWord(from: start, &position) }
     guard wantsNestedCode, var code = position.nesting.take(text, start..<index, in: bytes),
-      bytes[code.range].contains(UInt8(ascii: "|")), !pipelines.isLenient,
+      isWanted(code.range), !pipelines.isLenient,
       position.command != "eval" || isAfterLastWord
     else { return }
     code.losesEscapes = isInBackticks && Self.unescaped(bytes[code.range]).count < code.range.count
     found.nested.append(code)
+  }
+
+  private func isWanted(_ code: Range<Int>) -> Bool {
+    !wantsOnlyPipelines || bytes[code].contains(UInt8(ascii: "|"))
   }
 
   /// `eval` joins its words, so only a single one is code by itself.
@@ -438,7 +448,13 @@ extension ShellScanner {
     if peek() == UInt8(ascii: "(") {
       noteBash("process substitution", at: index - 1)
       index += 1
-      return enclosedCommands(until: .parenthesis)
+      let first: Int = found.simpleCommands.count
+      enclosedCommands(until: .parenthesis)
+      // The commands of `>(…)` read what is written to it.
+      for inner in first..<found.simpleCommands.count where sign == UInt8(ascii: ">") {
+        found.simpleCommands[inner].hasInput = true
+      }
+      return
     }
     if sign == UInt8(ascii: "<"), peek() == UInt8(ascii: "<") {
       index += 1
@@ -504,7 +520,7 @@ extension ShellScanner {
         if word.count == line.count { found.paddedDelimiters.append(lineStart) } else { indented = indented ?? lineStart }
       }
       if let indented { found.paddedDelimiters.append(indented) }
-      if let command = document.command, bytes[start..<end].contains(UInt8(ascii: "|")) {
+      if let command = document.command, isWanted(start..<end) {
         found.documents.append(
           ScriptDocument(
             command: command, body: start..<end,

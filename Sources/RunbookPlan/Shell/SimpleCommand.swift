@@ -4,6 +4,8 @@ struct SimpleCommand: Sendable {
   var words: [String] = []
   /// Whether a `<` or a `|` gives it an input of its own.
   var hasInput: Bool = false
+  /// The word after `<<<`.
+  var hereString: Range<Int>?
 
   /// These run a command that stands somewhere among their arguments, and pass their input on.
   private static let launchers: Set<String> = [
@@ -11,7 +13,7 @@ struct SimpleCommand: Sendable {
     "podman", "runuser", "setsid", "ssh", "sshpass", "stdbuf", "su", "timeout",
   ]
   /// These read their input unless an argument names a file.
-  private static let filters: Set<String> = ["cat", "sort"]
+  private static let filters: Set<String> = ["cat", "crontab", "perl", "python", "python3", "sort"]
   /// These read it unless an option gives them their work.
   private static let clients: Set<String> = [
     "dgmgrl", "ftp", "isql", "mariadb", "mysql", "psql", "rman", "sftp", "sqlplus", "tee",
@@ -22,13 +24,14 @@ struct SimpleCommand: Sendable {
     "head", "jq", "lz4", "mysql",
     "openssl", "pg_restore", "pigz", "psql", "pv", "sed", "sh", "sha256sum", "sort", "ssh", "tail",
     "tar", "tee", "tr", "uniq", "wc",
-    "xargs", "xz", "zstd",
+    "xargs", "xz", "zstd", "column", "logger", "mail", "nl", "paste", "read", "rev", "split", "tac",
   ]
   /// These never read it.
   private static let nonReaders: Set<String> = [
     ":", "[", "cd", "chmod", "chown", "cp", "echo", "export", "ln", "mkdir", "mv", "printf", "rm",
     "set", "sleep", "systemctl",
-    "test", "touch", "trap", "umask",
+    "test", "touch", "trap", "umask", "date", "df", "du", "false", "find", "hostname", "id", "ls",
+    "pwd", "true",
   ]
 
   /// The shell that takes the command's input for its script, as with `sudo -u app bash` or `su - app`.
@@ -64,7 +67,13 @@ struct SimpleCommand: Sendable {
   var takesFollowingLines: Bool {
     guard !hasInput, let name = program.first.map(Self.name) else { return false }
     let arguments: ArraySlice<String> = program.dropFirst()
-    if Self.filters.contains(name) { return arguments.allSatisfy { $0.hasPrefix("-") } }
+    if name == "crontab" { return arguments.isEmpty || arguments.last == "-" }
+    if Self.filters.contains(name) {
+      return arguments.allSatisfy { $0.hasPrefix("-") && $0 != "--version" }
+    }
+    if arguments.contains("/dev/stdin") || arguments.suffix(2) == ["-f", "-"] { return true }
+    // A word after the database is its work.
+    if name == "sqlite3" { return arguments.count { !$0.hasPrefix("-") } <= 1 }
     if name == "dd" { return !arguments.contains { $0.hasPrefix("if=") } }
     return Self.clients.contains(name)
       && !arguments.contains { word in
@@ -76,7 +85,9 @@ struct SimpleCommand: Sendable {
       }
   }
 
-  var mayTakeFollowingLines: Bool { !hasInput && !Self.nonReaders.contains(words.first ?? ":") }
+  var mayTakeFollowingLines: Bool {
+    !hasInput && words != ["exec"] && !Self.nonReaders.contains(words.first ?? ":")
+  }
 
   var isUsualReader: Bool { program.first.map(Self.name).map(Self.usualReaders.contains) == true }
 
@@ -124,7 +135,7 @@ struct SimpleCommand: Sendable {
     -> Bool
   {
     word.hasPrefix("-")
-      && word.dropFirst().prefix { $0.isLetter && !valued.contains($0) }.contains(
+      && word.dropFirst().prefix { ($0.isLetter || $0.isNumber) && !valued.contains($0) }.contains(
         where: letters.contains)
   }
 

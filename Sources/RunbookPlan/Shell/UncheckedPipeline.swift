@@ -17,10 +17,13 @@ package struct UncheckedPipeline {
     if let start = code.obscurePipelines.first {
       (offset, summary) = (start, Self.hidesFailure)
       help = "write `$(…)` instead of backticks, or split the pipeline"
+    } else if let start = code.printedPipelines.first {
+      (offset, summary) = (start, Self.hidesFailure)
+      help = "give the code to the shell with `-c`, or in a here-document"
     } else if let bar = code.doubtfulBars.first {
       (offset, summary) = (bar, "this `|` may be a pipeline, or data for a command above it")
       help =
-        "if it is a pipeline, add `</dev/null` to the commands above it; give data a here-document of its own"
+        "if the script holds no data, put `{` before its first line and `}` after its last; give data a here-document of its own"
     } else if let start = Self.job(in: text, code, library: library, hasPipefail: hasPipefail) {
       (offset, summary) = (start, Self.hidesFailure)
       help =
@@ -34,7 +37,8 @@ package struct UncheckedPipeline {
   private static func job(in text: String, _ code: ShellCode, library: String, hasPipefail: Bool)
     -> Int?
   {
-    if code.hasBackgroundPipeline, !hasPipefail, !(text + library).contains("o pipefail"),
+    let mayHaveJob: Bool = code.hasBackgroundPipeline || !library.isEmpty && text.contains("wait")
+    if mayHaveJob, !hasPipefail, !(text + library).contains("o pipefail"),
       let start = BackgroundJobs.misjudged(in: text, library: library)
     {
       return start
