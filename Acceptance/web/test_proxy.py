@@ -58,6 +58,10 @@ class Proxy(ServedTest):
         zoe.api("/runs", {"runbook": "incident"}, 403)
         self.place.invite("zoe", "--expires=1ms")
         zoe.api("/runs", status=401)
+        self.place.reprise("invite", "zoe", "--remove")
+        zoe.api("/runs", status=401)
+        self.place.invite("zoe")
+        zoe.api("/runs")
 
     def test_unusable_urls_are_refused(self):
         for url in ("runs.example.org", "https://a/run", "https://a/?b", "ftp://a"):

@@ -120,6 +120,18 @@ class ServerPaths(ServedTest):
         self.assertIn(CANARY, self.preview(ada, whole, file="../private/note"))
         self.refuses('input env = "staging"\n' + self.upload("conf/$env"), env=OUTSIDE)
 
+    def test_a_whole_path_on_the_hosts_needs_a_pattern(self):
+        closed = f"a ansible_host=127.0.0.1 ansible_port={free_port()}\n"
+        (self.place.runbooks / "hosts.ini").write_text(closed)
+        step = 'inventory "hosts.ini" hosts db is "a"\n'
+        step += 'step s on db { write "$file" { content "new" } }'
+        request = {"runbook": "push", "inputs": {"file": str(self.target)}}
+        self.place.write("push", f"input file: string\n{step}")
+        self.assertEqual(self.guest.api("/runs", request, 409)["error"], "invalidInput")
+        allowed = f'input file: string matching "/.*[.]conf"\n{step}'
+        self.place.write("push", allowed)
+        self.guest.api("/runs", request, 201)
+
     def test_no_drawn_value_reads_or_writes_outside(self):
         place, draw = self.place, random.Random(46)
         root, data = place.directory, place.directory / "data"

@@ -1,7 +1,7 @@
 import RunbookCore
 
 /// Values from the page or the API may complete a path or an address. They must not leave the directory, or change the
-/// host, that the runbook names. A guest with limited rights can't choose a whole path on the server, or a host, either.
+/// host, that the runbook names. A guest with limited rights can't choose a whole path, or a host, either.
 struct GuestValues {
   let plan: Plan
   /// The values that the guest has chosen.
@@ -33,13 +33,30 @@ struct GuestValues {
       case .pathOnEngine:
         ("a path on the server", PathPattern(pieces: pieces).escape(mayChooseAll: !isLimited)?.rule)
       case .pathOnHost:
-        ("a path on the hosts", PathPattern(pieces: pieces).escape(mayChooseAll: true)?.rule)
+        (
+          "a path on the hosts",
+          PathPattern(pieces: pieces).escape(mayChooseAll: !isLimited || hasPatterns(use))?.rule
+        )
       case .address:
         ("an address", AddressPattern(pieces: pieces).escape(mayChooseHost: !isLimited)?.rule)
       }
     // A webhook's address may be a credential.
     let subject = use.kind == .address ? "Your value goes into" : "\"\(use.template.source)\" is"
     return rule.map { "\(subject) \(place), so \(isLimited ? "with your invitation " : "")\($0)" }
+  }
+
+  /// Whether the author has said with `matching` which values each of the guest's inputs in it may have.
+  private func hasPatterns(_ use: TemplateUse) -> Bool {
+    use.pieces.allSatisfy { piece in
+      switch piece {
+      case .fixed, .unknown: true
+      case .value(let sources), .item(let sources):
+        sources.allSatisfy { source in
+          given[source] == nil
+            || plan.inputs.contains { source == .input($0.name) && $0.constraint?.pattern != nil }
+        }
+      }
+    }
   }
 
   private func resolve(_ piece: TemplateUse.Piece) -> PathPattern.Piece {

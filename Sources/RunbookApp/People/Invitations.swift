@@ -25,7 +25,7 @@ package struct Invitations: Equatable, Sendable {
   package private(set) var guests: [Guest] = []
   /// The machines whose own list was merged into this shared one.
   private var merged: Set<String> = []
-  /// Names whose link was revoked. A machine that is merged later must not bring it back.
+  /// Names whose link was revoked. Neither a machine that is merged later nor a proxy may bring them back.
   private var revoked: Set<String> = []
 
   /// For the CSRF tokens of guests whom a proxy has authenticated, where nobody is invited.
@@ -55,7 +55,7 @@ package struct Invitations: Equatable, Sendable {
     lines += guests.map(\.fields)
     if let salt { lines.append(["salt", salt]) }
     lines += merged.sorted().map { ["merged", $0] }
-    if !merged.isEmpty { lines += revoked.sorted().map { ["revoked", $0] } }
+    lines += revoked.sorted().map { ["revoked", $0] }
     return lines.map { $0.joined(separator: "\t") + "\n" }.joined()
   }
 
@@ -89,12 +89,13 @@ package struct Invitations: Equatable, Sendable {
   /// A guest whom the proxy has authenticated; nil if they may do nothing.
   ///
   /// - Parameter groups: if the proxy names them, the guest has the rights of these and of their own invitation. If it
-  ///   does not, they may do everything that their own invitation does not rule out.
+  ///   does not, they may do everything that their own invitation does not rule out, unless that was revoked.
   package func known(_ name: String, groups: [String]?) -> Guest? {
     // Somebody of such a name would pass for a named approver.
     if name.hasPrefix(Self.name(ofGroup: "")) { return nil }
     let own = guest(named: name).flatMap { $0.isGroup ? nil : $0 }
-    var guest = own ?? Guest(name: name, rights: groups == nil ? .full : Rights([]), secret: "")
+    let isFree: Bool = groups == nil && !revoked.contains(name)
+    var guest = own ?? Guest(name: name, rights: isFree ? .full : Rights([]), secret: "")
     guest.groups = (groups ?? []).map(Self.name(ofGroup:))
     for group in guest.groups.compactMap(self.guest(named:))
     where group.isGroup && !group.hasExpired {
@@ -134,8 +135,8 @@ package struct Invitations: Equatable, Sendable {
   }
 
   package mutating func remove(_ name: String) {
+    if guest(named: name) != nil || !merged.isEmpty { revoked.insert(name) }
     guests.removeAll { $0.name == name }
-    revoked.insert(name)
   }
 
   package mutating func listens(on address: String) { self.address = address }

@@ -72,13 +72,7 @@ struct InviteCommand: Command {
         defer { invitations.remove(name) }
         return invitations.guest(named: name)
       }
-      if let removed {
-        if !limits(of: removed).isEmpty, !removed.isGroup {
-          Output.error.write(
-            "If a proxy still admits \(name) (`serve --user-header`), they now have full rights, or those of their groups.\n")
-        }
-        return .done
-      }
+      if removed != nil { return .done }
       throw CommandError.usage(
         "there is no invitation for `\(name)`", help: "`reprise invite` lists them")
     }
