@@ -163,6 +163,22 @@ class AnyEngine:
 class Docker(AnyEngine, Inventoried):
     plugin = "community.docker.docker"
 
+    def test_patronis_former_container_is_taken_from_compose(self):
+        for name, label in (("composed", "com.docker.compose.project=db"), ("plain", "a=b")):
+            self.engine.start(f"{name}.before-r1", more=[f"--label={label}"])
+            self.engine.client("kill", f"{name}.before-r1")
+            script = f"""discover() {{ patroni_manager=docker patroni_container={name}; }}
+                reprise_run=r1; . {ROOT}/runbooks/patroni/lib/images.sh
+                retire_composed_twin; retire_composed_twin; former_container"""
+            environment = {**os.environ, **self.engine.environment}
+            left = subprocess.check_output(["sh", "-euc", script], env=environment, text=True)
+            kept = {
+                "composed": "image reprise-before-r1:composed",
+                "plain": "container plain.before-r1",
+            }
+            self.assertEqual(left.strip(), kept[name])
+        self.assertNotIn("composed", self.engine.client("ps", "--all", "--format={{.Names}}"))
+
     def test_a_user_without_a_home(self):
         self.start(user="nobody")
         self.assertIn("   nobody\n", self.place.reprise("exec", "box", "id -un"))
@@ -210,6 +226,10 @@ class Docker(AnyEngine, Inventoried):
         self.place.write("r", 'step a on boxes { write "/srv/app/conf" { content "new" } }')
         self.place.write("clear", 'step a on boxes { stash "/srv/app/*" to "/aside" }')
         self.place.reprise("run", "r")
+        self.assertIn("lost with the container", self.place.reprise("run", "clear", status=1))
+        self.assertEqual(self.sh("cat /srv/app/conf").strip(), "new")
+        step = 'step a on boxes { stash "/srv/app/*" to "/srv/app/.reprise-stash" }'
+        self.place.write("clear", step)
         self.place.reprise("run", "clear")
         self.place.reprise("stash", "clear", "--purge", "--yes")
         self.assertEqual(self.sh("find /srv/app -path '*/was/conf' -exec cat {} +"), "old\n")

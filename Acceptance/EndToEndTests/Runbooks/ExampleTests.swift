@@ -41,6 +41,18 @@ struct ExampleTests {
   }
 
   @Test(.timeLimit(.minutes(5)))
+  func aRollbackLeavesABrokenServerDrained() async throws {
+    let machines = try #require(Machines.current)
+    try machines.on("web-02", "echo broken >/etc/nginx/conf.d/broken.conf")
+    #expect(try await machines.reprise("run", "rolling-restart").status == 1)
+    #expect(try await machines.reprise("rollback", "rolling-restart").status == 1)
+    #expect(try machines.on("web-02", "ls /srv") == "app\n")
+    try machines.on("web-02", "rm /etc/nginx/conf.d/broken.conf; systemctl restart nginx")
+    _ = try await machines.reprise("resume", "rolling-restart")
+    #expect(try machines.onWeb("ls /srv") == ["app\nready\n", "app\nready\n"])
+  }
+
+  @Test(.timeLimit(.minutes(5)))
   func aServerUnderMaintenanceGetsNoRequests() async throws {
     let machines = try #require(Machines.current)
     func served() throws -> [String] {

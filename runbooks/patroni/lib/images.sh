@@ -89,4 +89,26 @@ swap_container() { if has_twin new || has_twin before; then exchange_containers 
 unswap_container() { if has_twin before; then exchange_containers before new "$1"; fi; }
 
 # former_container: what to remove later, if the run has replaced the container.
-former_container() { if has_twin before; then echo "container $(twin before)"; fi; }
+former_container() {
+  if has_twin before; then
+    echo "container $(twin before)"
+  elif test "$patroni_manager" = docker && image_id "$(former_image)" >/dev/null; then
+    echo "image $(former_image)"
+  fi
+}
+
+former_image() { echo "reprise-before-$reprise_run:${patroni_container%.new-*}"; }
+
+# Compose finds its containers by labels, which can't be changed. It could start the former one on the member's volumes.
+has_composed_twin() {
+  has_twin before || return
+  project=$(docker container inspect -f '{{index .Config.Labels "com.docker.compose.project"}}' -- "$(twin before)") || return 2
+  test -n "$project"
+}
+
+# The image keeps the container's own layer.
+retire_composed_twin() {
+  has_composed_twin || return 0
+  docker commit -- "$(twin before)" "$(former_image)" >/dev/null
+  docker rm -- "$(twin before)" >/dev/null
+}

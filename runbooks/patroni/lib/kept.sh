@@ -4,12 +4,13 @@ list_kept() {
     if (!n++) print heading
     gsub(/ \//, "\n/", $2)
     sub(/ container /, "\ncontainer ", $2)
+    sub(/ image reprise-/, "\nimage reprise-", $2)
     for (i = 1; i <= split($2, paths, "\n"); i++) print "  " $1 ": " paths[i]
     if ($2 ~ /(^|\n)container /) container = 1
     if ($2 ~ /\/pgsql_tmp\.before-/) inside = 1
   }
   END {
     if (inside) print "pg_rewind and `patronictl reinit` delete what is inside a data directory."
-    if (container) print "A former container must never start: remove it before you use Compose."
+    if (container) print "A former container has the volumes of its member, and must never start."
   }'
 }

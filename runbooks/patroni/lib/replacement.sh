@@ -110,5 +110,6 @@ leftovers() {
   done <<TEXT
 $files
 TEXT
-  if has_twin before; then printf ' %s' "$(former_container)"; fi
+  former=$(former_container)
+  if [ -n "$former" ]; then printf ' %s' "$former"; fi
 }
