@@ -215,3 +215,62 @@ dash -c 'export -p' | grep word
     desk.run()
     printed = "".join(desk.output().values())
     assert "password" in printed and "left" not in printed and "right" not in printed
+
+
+@pytest.mark.parametrize(
+    "action",
+    ['write "COPY" { content from file "keys/conf" }', 'upload "keys/conf" to "COPY"'],
+)
+def test_a_file_in_a_private_directory_is_private(desk, action):
+    save(desk, "keys/conf", SETTINGS, 0o644).parent.chmod(0o700)
+    copy = desk.runbooks / "copy"
+    desk.write("work", "step s { %s }" % action.replace("COPY", str(copy)))
+    assert "Hunter2" not in desk.reprise("plan", "work", "--json")
+    desk.run()
+    assert (copy.read_text(), stat.S_IMODE(copy.stat().st_mode)) == (SETTINGS, 0o600)
+
+
+def test_a_preview_hides_the_lines_of_a_file_in_a_private_directory(desk):
+    file = save(desk, "keys/conf", SETTINGS, 0o644)
+    file.parent.chmod(0o700)
+    desk.write("work", f'step s {{ write "{file}" {{ line "pool = 5" }} }}')
+    said = desk.reprise("plan", "work", "--json")
+    assert "+pool = 5" in said
+    assert "Hunter2" not in said
+
+
+def test_printing_the_name_of_a_private_function_closes_no_file(desk):
+    save(desk, "lib.sh", "log() { echo Hunter2; }", 0o600)
+    conf = save(desk, "conf", "old", 0o644)
+    step = f'step s {{ write "{conf}" {{ content `echo "error_log /var/log/app;"` }} }}'
+    desk.write("work", f'shell from file "lib.sh" {step}')
+    desk.run()
+    assert stat.S_IMODE(conf.stat().st_mode) == 0o644
+
+
+def test_the_events_of_a_correction_hide_a_private_script(desk):
+    save(desk, "check.sh", "password=Hunter2", 0o600)
+    desk.write("work", 'input n = 1 step a { check file "check.sh" } step b { check `[ $n = 2 ]` }')
+    desk.run(status=1)
+    desk.reprise("resume", "work", "--rewind", "--input=n=2", "--yes")
+    events = desk.reprise("history", "work", "--events")
+    assert "check.sh" in events
+    assert "Hunter2" not in events
+
+
+@pytest.mark.parametrize(
+    ("command", "status"),
+    [
+        ("PGPASSWORD=Hunter2 true", 64),
+        ("true --password='Hunter2'", 64),
+        ("true postgres://app:Hunter2@db/app", 64),
+        ("PGPASSWORD=$HOME PGUSER=app true", 0),
+        ("echo x | sed 's/ DB_PASSWORD=old//'", 0),
+    ],
+)
+def test_exec_stores_no_password(desk, command, status):
+    desk.add_hosts("db")
+    desk.reprise(
+        "exec", "--inventory=runbooks/hosts.txt", *desk.login, "db", "--", command, status=status
+    )
+    assert "Hunter2" not in desk.reprise("runs", "--json")

@@ -25,7 +25,8 @@ struct FileDifference {
     var lines = answer.text.split(separator: 10, omittingEmptySubsequences: false)[...]
     // The last line is empty or truncated.
     lines.removeLast()
-    guard lines.count >= 2, let old = Self.rights(lines.removeFirst()),
+    let isInPrivateDirectory: Bool = lines.first?.first == UInt8(ascii: "-")
+    guard lines.count >= 2, let old = Self.rights(lines.removeFirst().dropFirst(isInPrivateDirectory ? 1 : 0)),
       let new = Self.rights(lines.removeFirst()), !new.mode.isEmpty
     else { return nil }
     if lines.first?.starts(with: "--- ".utf8) ?? false { lines = lines.dropFirst(2) }
@@ -36,7 +37,7 @@ struct FileDifference {
     let isUnsearched: Bool = !redactor.isEmpty && answer.isTruncated && present.count < Self.searchedBytes
     var shown = shown(
       Array(lines[..<(mark ?? lines.endIndex)]), isWhole: isWhole, hidesOld: isUnsearched || holdsSecret(present))
-    shown = privacy.hiding(in: shown, oldMode: old.mode, newMode: new.mode)
+    shown = privacy.hiding(in: shown, oldMode: isInPrivateDirectory ? "600" : old.mode, newMode: new.mode)
     if !isWhole { shown.append("\\ The rest of the diff exceeds the size limit.") }
     return FileChange(
       oldMode: old.mode, oldOwner: old.owner, mode: new.mode, owner: new.owner, lines: shown)

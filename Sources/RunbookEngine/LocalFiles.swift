@@ -16,6 +16,8 @@ package protocol LocalFiles: Sendable {
   ) async throws(LocalFileProblem) -> [UInt8]
   /// The digest and, of a directory, the entries.
   func source(at path: String) async throws(LocalFileProblem) -> UploadSource
+  /// The permissions of group and others that a private directory on the way from `base` takes from a file.
+  func closedPermissions(of path: String, from base: String) async -> Int
   /// Some entries of a directory as one file. Fails if they are no longer as listed.
   func parcel(of listing: DirectoryListing, in directory: String) async throws(LocalFileProblem) -> Parcel
   /// The names under which the files of a pattern are stored.
@@ -26,6 +28,16 @@ package protocol LocalFiles: Sendable {
 
 extension LocalFiles {
   package func stamp(of path: String) async -> FileStamp? { nil }
+
+  package func closedPermissions(of path: String, from base: String) async -> Int { 0 }
+
+  /// A file has the mode with which others can reach it from `base`, the directory of the runbook.
+  func source(at path: String, from base: String?) async throws(LocalFileProblem) -> UploadSource {
+    var found: UploadSource = try await source(at: path)
+    guard let mode = found.digest.mode else { return found }
+    found.digest.mode = mode & ~(await closedPermissions(of: path, from: base ?? "."))
+    return found
+  }
 
   package func names(matching source: RemoteFile) async throws(DownloadProblem) -> [String] {
     try await source.matches()

@@ -73,8 +73,7 @@ struct LocalDirectory {
       append(.link(target: try Self.target(of: path)), "l", size: status.st_size, directory: parent)
     case S_IFDIR:
       append(.directory, "d", size: 0, directory: position)
-      let shut: Int =
-        name.isEmpty ? 0 : (own & 0o010 == 0 ? 0o070 : 0) | (own & 0o001 == 0 ? 0o007 : 0)
+      let shut: Int = name.isEmpty ? 0 : LocalFileReading.closedPermissions(below: status)
       for child in try Self.names(in: path) {
         try add(name.isEmpty ? child : name + "/" + child, parent: position, closed: closed | shut)
       }

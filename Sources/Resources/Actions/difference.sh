@@ -7,7 +7,7 @@
 #      reprise_is_entry not empty for a file of an uploaded directory
 #
 # Prints two lines of `MODE USER:GROUP`, current (empty if there is no file) and resulting, then the output of
-# `diff -u`. With reprise_has_secrets, a line `=` and the start of the present file follow.
+# `diff -u`. The first line begins with `-` if others can't enter the file's directory. With reprise_has_secrets, a line `=` and the start of the present file follow.
 # Exits with 0 if there is nothing to do, 1 if the file would change or its `apply` is pending.
 
 # shellcheck disable=SC2154 # `_path`, `_directory` and `reprise_…` come from the others and the engine
@@ -81,7 +81,8 @@ reprise_foresee() {
     exit 77
   fi
   reprise_foresee_rights
-  printf '%s\n' "$_is" "$_will"
+  case $(stat -L -c %a -- "${_above:-/}") in *[1357]) _closed= ;; *) _closed=${_is:+-} ;; esac
+  printf '%s\n' "$_closed$_is" "$_will"
   exec 3>&1
   # A pipeline returns only its last command's status, so both sides report on descriptor 4.
   _ends=$(

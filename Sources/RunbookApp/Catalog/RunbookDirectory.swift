@@ -102,7 +102,7 @@ package struct RunbookDirectory {
     }
     var result = Compiler.compile(
       file: main, site: site, partNames: TextFile.runbooks(in: parts), parts: part,
-      texts: { try? TextFile.read(Path.join(path, $0), isTyped: false) },
+      texts: { TextFile.read($0, from: path) },
       entries: { TextFile.entries(in: Path.join(path, $0)) })
     if let failure { throw failure }
     result.diagnostics += Binder.missingFiles(of: result) { name in

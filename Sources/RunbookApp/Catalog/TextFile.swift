@@ -2,6 +2,7 @@ import Glibc
 import RunbookCore
 import RunbookEngine
 import RunbookLanguage
+import RunbookSystem
 import SystemPackage
 
 /// Reads and writes text files: runbooks, parts, inventories. A `reprise:` path names an embedded file.
@@ -21,6 +22,14 @@ package enum TextFile {
     } catch {
       throw .unreadable(path: path, reason: error.reason, help: help)
     }
+  }
+
+  /// A file that a runbook in that directory names. It is private if a directory on the way to it is.
+  static func read(_ name: String, from directory: String) -> SourceFile? {
+    let path: String = Path.join(directory, name)
+    guard let file = try? read(path, isTyped: false) else { return nil }
+    let closed: Int = LocalFileReading.closedPermissions(of: path, from: directory)
+    return closed == 0 ? file : SourceFile(name: path, bytes: file.bytes, mode: (file.privateMode ?? 0o644) & ~closed)
   }
 
   /// The whole content of a local file.

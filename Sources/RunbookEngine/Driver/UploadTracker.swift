@@ -72,12 +72,13 @@ final class UploadTracker {
       }
     }
     guard !isUnderWay else { return }
-    group.addTask { [context] in
+    group.addTask { [context, base = run.state.description?.directory] in
       do throws(LocalFileProblem) {
         guard let files = context.files else {
           throw LocalFileProblem(path: path, reason: "no files can be read here")
         }
-        context.mailbox.put(.hashed(path: path, .success(try await files.source(at: path))))
+        context.mailbox.put(
+          .hashed(path: path, .success(try await files.source(at: path, from: base))))
       } catch {
         context.mailbox.put(.hashed(path: path, .failure(error)))
       }

@@ -299,7 +299,9 @@ actor TaskProber {
   private func pinUpload(of id: TaskID, in state: inout RunState) async -> LocalFileProblem? {
     guard let files, let path = ExchangeBuilder(state, vault).localPath(of: id) else { return nil }
     do {
-      if uploads[path] == nil { uploads[path] = try await files.source(at: path) }
+      if uploads[path] == nil {
+        uploads[path] = try await files.source(at: path, from: state.description?.directory)
+      }
     } catch {
       return error
     }

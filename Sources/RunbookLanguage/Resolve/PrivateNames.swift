@@ -27,7 +27,7 @@ struct PrivateNames {
   /// The permissions that the sources of all that this code mentions have; nil if everybody can read them.
   func mode(of code: String) -> Int? {
     if modes.isEmpty { return nil }
-    var (words, count): (Set<String>, Int) = (SecretFlow.words(of: code), 0)
+    var (words, count): (Set<String>, Int) = (Self.uses(in: code), 0)
     while words.count > count {
       count = words.count
       for definition in definitions where !words.isDisjoint(with: definition.names) {
@@ -36,6 +36,12 @@ struct PrivateNames {
     }
     let found: [Int] = words.compactMap { modes[$0] }
     return found.isEmpty ? nil : found.reduce(0o777, &)
+  }
+
+  /// The words that may be a variable or a function. A text that `echo` or `printf` prints is neither, unless it expands them.
+  private static func uses(in code: String) -> Set<String> {
+    let printed = #/\b(?:echo|printf)(?: +(?:'[^']*'|"[^"$`]*"))+(?=\s*(?:$|[;\n)}]))/#
+    return SecretFlow.words(of: code.replacing(printed, with: ""))
   }
 
   private mutating func define(_ code: String, mode: Int?) {
@@ -55,7 +61,7 @@ struct PrivateNames {
   }
 
   private mutating func define(_ names: [String], by text: String, mode: Int?) {
-    guard let mode else { return definitions.append((names, SecretFlow.words(of: text))) }
+    guard let mode else { return definitions.append((names, Self.uses(in: text))) }
     for name in names { modes[name, default: mode] &= mode }
   }
 }

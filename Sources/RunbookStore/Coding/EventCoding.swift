@@ -371,6 +371,17 @@ extension JSONWriter {
 }
 
 extension EventCoding {
+  /// The event without the credentials and private code that only the journal may hold.
+  package static func shown(_ event: Event) -> Event {
+    switch event {
+    case .adopted(let adoption): return .adopted(adoption.withoutConfiguration)
+    case .rewindStarted(var rewind):
+      rewind.adoption = rewind.adoption?.withoutConfiguration
+      return .rewindStarted(rewind)
+    default: return event
+    }
+  }
+
   /// An event as one line of `history --events --json`, without the line's end: the event's own
   /// object with `run`, `sequence` and `time` (RFC 3339, UTC) before its fields.
   package static func line(run: String, sequence: Int, _ fact: Fact) -> [UInt8] {
@@ -379,13 +390,7 @@ extension EventCoding {
       // `runStarted` already has a `run` field.
       if case .runStarted = fact.event {} else { $0.fields(("run", run)) }
       $0.fields(("sequence", sequence), ("time", fact.time.rfc3339))
-      switch fact.event {
-      case .adopted(let adoption): $0.fields(of: Event.adopted(adoption.withoutConfiguration))
-      case .rewindStarted(var rewind):
-        rewind.adoption = rewind.adoption?.withoutConfiguration
-        $0.fields(of: Event.rewindStarted(rewind))
-      default: $0.fields(of: fact.event)
-      }
+      $0.fields(of: shown(fact.event))
       $0.fields(("adjustments", fact.adjustments))
     }
     return json.bytes

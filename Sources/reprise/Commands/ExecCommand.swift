@@ -96,6 +96,13 @@ struct ExecCommand: Command {
     if let found = UncheckedPipeline(in: asked.code, ShellCode(asked.code)) {
       throw CommandError.usage(found.summary + "; nothing was run", help: found.help)
     }
+    if let name = asked.spelledCredential {
+      throw CommandError.usage(
+        "the command spells out \(name), which would be stored with the run; nothing was run",
+        help:
+          "pipe the value in, and begin the command with `IFS= read -r value;`, or use a `secret` of the site"
+      )
+    }
     let (overrides, hosts) = (
       try override.safeguards(of: "exec"), self.environment.completing(self.hosts)
     )

@@ -71,7 +71,7 @@ struct HistoryCommand: Command {
   /// `  14  22:42:20  attemptStarted  "task":{…},"attempt":{…}`
   private static func line(of stored: StoredFact) -> Line {
     // The journal's own encoding: an object whose first field is the event's name.
-    let text = String(decoding: EventCoding.encode(stored.fact.event), as: UTF8.self)
+    let text = String(decoding: EventCoding.encode(EventCoding.shown(stored.fact.event)), as: UTF8.self)
     let parts = text.dropFirst().dropLast().split(separator: ",", maxSplits: 1)
     let name = parts.first?.split(separator: "\"").last ?? ""
     let number = String(stored.sequence)

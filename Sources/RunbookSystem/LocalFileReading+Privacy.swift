@@ -1,0 +1,28 @@
+import Glibc
+import SystemPackage
+
+extension LocalFileReading {
+  /// The permissions of group and others that the directories on the way to a file take away.
+  ///
+  /// The runbooks' own directory and those above it don't count. A private home says nothing about the files in it.
+  package static func closedPermissions(of path: String, from base: String) -> Int {
+    let current: FilePath = FilePath(Path.absolute("."))
+    let own: FilePath = current.pushing(FilePath(base)).lexicallyNormalized()
+    var directory: FilePath = current.pushing(FilePath(path)).lexicallyNormalized()
+    var closed: Int = 0
+    while directory.removeLastComponent(), !own.starts(with: directory) {
+      var status: stat = stat()
+      if stat(directory.string, &status) == 0 { closed |= closedPermissions(below: status) }
+    }
+    return closed
+  }
+
+  /// Those that one directory takes away.
+  static func closedPermissions(below directory: stat) -> Int {
+    (directory.st_mode & S_IXGRP == 0 ? 0o070 : 0) | (directory.st_mode & S_IXOTH == 0 ? 0o007 : 0)
+  }
+
+  package func closedPermissions(of path: String, from base: String) async -> Int {
+    await Self.offPool { () throws(Never) in Self.closedPermissions(of: path, from: base) }
+  }
+}
