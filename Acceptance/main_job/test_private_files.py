@@ -219,20 +219,28 @@ dash -c 'export -p' | grep word
 
 @pytest.mark.parametrize(
     "action",
-    ['write "COPY" { content from file "keys/conf" }', 'upload "keys/conf" to "COPY"'],
+    [
+        'write "HERE/out/conf" { content from file "keys/tls/conf" }',
+        'write "HERE/out/conf" { content from file "link" }',
+        'upload "keys/tls/conf" to "HERE/out/conf"',
+        'upload "keys/tls/" to "HERE/out/"',
+    ],
 )
 def test_a_file_in_a_private_directory_is_private(desk, action):
-    save(desk, "keys/conf", SETTINGS, 0o644).parent.chmod(0o700)
-    copy = desk.runbooks / "copy"
-    desk.write("work", "step s { %s }" % action.replace("COPY", str(copy)))
+    (desk.runbooks / "keys").mkdir(0o700)
+    (desk.runbooks / "link").symlink_to(save(desk, "keys/tls/conf", SETTINGS, 0o644))
+    (desk.runbooks / "out").mkdir()
+    copy = desk.runbooks / "out/conf"
+    desk.write("work", "step s { %s }" % action.replace("HERE", str(desk.runbooks)))
     assert "Hunter2" not in desk.reprise("plan", "work", "--json")
     desk.run()
     assert (copy.read_text(), stat.S_IMODE(copy.stat().st_mode)) == (SETTINGS, 0o600)
 
 
-def test_a_preview_hides_the_lines_of_a_file_in_a_private_directory(desk):
-    file = save(desk, "keys/conf", SETTINGS, 0o644)
-    file.parent.chmod(0o700)
+@pytest.mark.parametrize("name", ["keys/conf", "keys/tls/conf"])
+def test_a_preview_hides_the_lines_of_a_file_in_a_private_directory(desk, name):
+    (desk.runbooks / "keys").mkdir(0o700)
+    file = save(desk, name, SETTINGS, 0o644)
     desk.write("work", f'step s {{ write "{file}" {{ line "pool = 5" }} }}')
     said = desk.reprise("plan", "work", "--json")
     assert "+pool = 5" in said
@@ -246,6 +254,14 @@ def test_printing_the_name_of_a_private_function_closes_no_file(desk):
     desk.write("work", f'shell from file "lib.sh" {step}')
     desk.run()
     assert stat.S_IMODE(conf.stat().st_mode) == 0o644
+
+
+def test_a_private_variable_counts_inside_a_printed_script(desk):
+    save(desk, "lib.sh", "word=Hunter2", 0o600)
+    code = "```\ncat <<END\necho '$word'\nEND\n```\n"
+    step = f'step s {{ write "{desk.runbooks}/script" {{ content {code} }} }}'
+    desk.write("work", f'shell from file "lib.sh" {step}')
+    assert "Hunter2" not in desk.reprise("plan", "work", "--json")
 
 
 def test_the_events_of_a_correction_hide_a_private_script(desk):
@@ -264,6 +280,11 @@ def test_the_events_of_a_correction_hide_a_private_script(desk):
         ("PGPASSWORD=Hunter2 true", 64),
         ("true --password='Hunter2'", 64),
         ("true postgres://app:Hunter2@db/app", 64),
+        ('true -e "PGPASSWORD=!Hunter2" | grep x', 64),
+        ("true || mysql -uroot -pHunter2", 64),
+        ("true || curl -su ada -u ada:Hunter2", 64),
+        ("true docker://nginx:1@sha256:0 ALLOW_EMPTY_PASSWORD=yes --secret=tls", 0),
+        ('true || mysql -p"$HOME" -p shop -e x', 0),
         ("PGPASSWORD=$HOME PGUSER=app true", 0),
         ("echo x | sed 's/ DB_PASSWORD=old//'", 0),
     ],

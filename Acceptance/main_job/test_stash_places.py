@@ -63,11 +63,15 @@ def test_flags_and_inner_links_return_from_another_filesystem(tmp_path, shell, a
     add_flag(file, "d")
     add_flag(values["to"], "A")
     os.link(file, file.with_name("twin"))
-    before = flags(file)
+    if shell == "dash":
+        for n in range(201):
+            os.link(file, file.parent.with_name(f"tree{n}"))
+    values["globs"] += "*"
+    before = (flags(file), file.stat().st_nlink)
     scripts.call("reprise_stash", **values)
     assert not file.exists()
     scripts.call("reprise_unstash", **values)
-    assert (flags(file), file.stat().st_nlink) == (before, 2)
+    assert (flags(file), file.stat().st_nlink) == before
 
 
 @pytest.mark.parametrize("shell", AWK_SHELLS)

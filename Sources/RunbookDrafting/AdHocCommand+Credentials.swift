@@ -1,16 +1,18 @@
 import RunbookCore
 
 extension AdHocCommand {
-  /// What the command gives a literal credential to, as in `PGPASSWORD=…`, `--password=…` or a URL.
+  /// Whether the command has a literal password, as in `PGPASSWORD=…`, `--password …`, `mysql -p…` or a URL.
   ///
   /// A draft may take any likely word for a secret, but this refuses a command, so it knows only the certain forms.
-  package var spelledCredential: String? {
-    let setting = #/(?:^|[\s;&|(])'?([A-Z][A-Z0-9_]*|--[a-z-]+)=['"]?\w/#
-    let searches: Bool = code.contains(#/\b(?:[ef]?grep|sed|awk)\s/#)
-    let name: Substring? = code.matches(of: setting).map(\.1).first {
-      !searches && TypedSecrets.isSecret(name: $0.replacing("-", with: "_").uppercased())
-    }
-    return name.map { "the value of `\($0)`" }
-      ?? (code.contains(#/\w:\/\/[^\s:\/@]*:\w[^\s\/@]*@/#) ? "a password in a URL" : nil)
+  package var spellsPassword: Bool {
+    let search = #/\b(?:[ef]?grep|sed|awk)(?: +(?:'[^']*'|"[^"]*"|[^\s;&|]+))+/#
+    let place =
+      #/(?:^|[\s;&|('"])(?:[A-Z0-9_]*(?:PASSWORD|PASSWD|_PWD|_TOKEN)=|--password[= ])|\b(?:mysql|mariadb)\w*(?: [^;&|]*?)? -p|\bcurl(?: [^;&|]*?)? (?:-u|--user) *['"]?[^\s:]+:/#
+    let noPassword = #/['"]?(?:[-$`\s\/;&|'"]|$|(?:yes|no|true|false|[01])\b)/#
+    let text: String = code.replacing(search, with: "")
+    return text.ranges(of: place).contains { found in
+      let value: Substring = text[found.upperBound...].trimmingPrefix(#/['"]/#)
+      return value.prefixMatch(of: noPassword) == nil
+    } || text.contains(#/\w:\/\/[^\s:\/@]*:[^\s\/@$][^\s\/@]*@(?!sha256:)/#)
   }
 }

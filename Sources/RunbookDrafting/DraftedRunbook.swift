@@ -242,6 +242,9 @@ struct DraftedRunbook {
     let isOfShell: Bool = [.shellSyntax, .bashSyntax].contains(diagnostic.code)
     if isOfShell, known.siteSelectsShell || command != nil, !step.needsBash {
       steps[index].needsBash = true
+    } else if diagnostic.code == .lostErrexit, let start = HandedScript(in: step.command)?.firstLine {
+      let bytes: [UInt8] = Array(step.command.utf8)
+      steps[index].command = String(decoding: bytes[..<start] + "set -e\n".utf8 + bytes[start...], as: UTF8.self)
     } else {
       guard diagnostic.isError else { return false }
       steps[index].kind = .byHand(Printable.text(diagnostic.summary))

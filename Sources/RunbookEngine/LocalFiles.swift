@@ -34,8 +34,16 @@ extension LocalFiles {
   /// A file has the mode with which others can reach it from `base`, the directory of the runbook.
   func source(at path: String, from base: String?) async throws(LocalFileProblem) -> UploadSource {
     var found: UploadSource = try await source(at: path)
-    guard let mode = found.digest.mode else { return found }
-    found.digest.mode = mode & ~(await closedPermissions(of: path, from: base ?? "."))
+    let closed: Int = await closedPermissions(of: path, from: base ?? ".")
+    guard closed != 0 else { return found }
+    found.digest.mode = found.digest.mode.map { $0 & ~closed }
+    found.listing = found.listing.map { listing in
+      DirectoryListing(
+        listing.entries.map { entry in
+          guard case .file = entry.kind else { return entry }
+          return DirectoryListing.Entry(path: entry.path, mode: entry.mode & ~closed, kind: entry.kind)
+        })
+    }
     return found
   }
 

@@ -6,9 +6,15 @@ extension LocalFileReading {
   ///
   /// The runbooks' own directory and those above it don't count. A private home says nothing about the files in it.
   package static func closedPermissions(of path: String, from base: String) -> Int {
-    let current: FilePath = FilePath(Path.absolute("."))
-    let own: FilePath = current.pushing(FilePath(base)).lexicallyNormalized()
-    var directory: FilePath = current.pushing(FilePath(path)).lexicallyNormalized()
+    // A link may lead through other directories than those that the path names.
+    let own: String = Path.absolute(base)
+    return closedPermissions(toward: Path.whole(path), from: own)
+      | closedPermissions(toward: Path.absolute(path), from: own)
+  }
+
+  private static func closedPermissions(toward path: String, from base: String) -> Int {
+    let own: FilePath = FilePath(base).lexicallyNormalized()
+    var directory: FilePath = FilePath(path).lexicallyNormalized()
     var closed: Int = 0
     while directory.removeLastComponent(), !own.starts(with: directory) {
       var status: stat = stat()

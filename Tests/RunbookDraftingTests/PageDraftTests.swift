@@ -26,6 +26,7 @@ import Testing
     ("sh", "touch a\nThen restart the server.\nmaster", ["touch a"]),
     ("text", "$ touch \\\n> a", ["touch \\", "a"]),
     ("sh", "sort <in >out", ["sort <in >out"]),
+    ("sh", "sh <<'END'\ncd a\nrm b\nEND", ["sh <<'END'", "set -e", "cd a", "rm b", "END"]),
     (
       "sh", "docker rm $(docker ps -f '{{.ID}}' | tr -d '{{end}}')",
       ["docker rm $(docker ps -f '{{.ID}}' | tr -d '{{end}}')"]

@@ -47,7 +47,9 @@ import Testing
     "bash <<END\npsql\nSELECT 1;\nEND",
     "bash <<END\na &&\nb\nEND", "su - app <<END\nset +e\na\nb\nEND",
     "ssh db 'bash -es' <<END\na\nb\nEND",
-    "sh -c 'cd /srv && a; b'", "sh -ec 'cd /srv; a'", "sh -c 'a; b'", "echo 'a | b' | tee sh",
+    "sh -c 'cd /srv && a; b'", "sh -ec 'cd /srv; a'", "sh -c 'if cd /srv; then a; fi'",
+    "bash -o pipefail -e <<END\ntar -c a -f -\na | gzip\nEND", "sh -c 'a; b'",
+    "echo 'a | b' | tee sh",
     "echo a | load", "printf a |\n  sed s/a/b/ |\n  load", "dump | gzip || true",
     "{ dump || true; } | gzip", "dump | gzip", #"x=`a | sed 's/\\/-/'`"#,
     "#!/bin/zsh\nset -eo pipefail\na | b",
@@ -76,7 +78,9 @@ import Testing
 
   @Test(arguments: [
     "sudo -u app bash <<END\ndump > new\nrm old\nEND", "cat <<END | ssh db sh\na\nb\nEND",
-    "sh -c 'cd /srv/cache; rm -r *'", "su - app -c 'cd data\nrm -r old'",
+    "sh -c 'cd /srv/authentication 2>&1; rm -r *'", #"sh -c 'cd "$(dirname a)"; rm b'"#,
+    "bash <<END\n{\npython3 -V\nrm old\n}\nEND", "sh <<END\ncd data\nset -e\nrm old\nEND",
+    "docker exec -e A=1 db sh -c 'cd data; rm old'", "su - app -c 'cd data\nrm -r old'",
   ])
   func aScriptForAnotherShellLosesItToo(_ code: String) {
     #expect(codes(running(code)) == [.lostErrexit])
@@ -91,6 +95,8 @@ import Testing
 
   @Test func noErrorIsTurnedIntoANoThatLetsTheRunPass() {
     #expect(codes("step s { check not `systemctl is-active app || exit 1` }") == [.guardNegation])
+    #expect(codes("step s { check not `a=$(b); [ $a = c ] || exit 1` }") == [])
+    #expect(codes("step s { check not `test -e a && b || exit 1` }") == [.guardNegation])
     #expect(codes("step s { check `systemctl is-active app || exit 1` }") == [])
   }
 

@@ -95,7 +95,7 @@ reprise_own_flags() (
   inherited=$(lsattr -d . 2> /dev/null) || return 0
   inherited=$(printf %s "${inherited%% *}" | tr -d -)
   find "$@" \( -type f -o -type d \) -exec lsattr -d {} + 2> /dev/null |
-    awk -v inherited="_$inherited" '$2 ~ /^\.\// { gsub("[^AcCdjmsStux]|[" inherited "]", "", $1); if ($1 != "") print $1 }' | sort -u
+    awk -v inherited="_$inherited" '$2 ~ /^\.\// { gsub("[^AcCdDjmsStTux]|[" inherited "]", "", $1); if ($1 != "") print $1 }' | sort -u
 )
 
 # Gives the copies in this directory the flags of their originals in $1, and fails if that can't be done.

@@ -7,7 +7,7 @@
 #      reprise_is_entry not empty for a file of an uploaded directory
 #
 # Prints two lines of `MODE USER:GROUP`, current (empty if there is no file) and resulting, then the output of
-# `diff -u`. The first line begins with `-` if others can't enter the file's directory. With reprise_has_secrets, a line `=` and the start of the present file follow.
+# `diff -u`. The first line begins with `-` if others can't reach the file. With reprise_has_secrets, a line `=` and the start of the present file follow.
 # Exits with 0 if there is nothing to do, 1 if the file would change or its `apply` is pending.
 
 # shellcheck disable=SC2154 # `_path`, `_directory` and `reprise_…` come from the others and the engine
@@ -66,6 +66,17 @@ reprise_foresee_apply() {
   exit 1
 }
 
+# Whether others can't enter the file's directory, or one above it. Of those above, the ones that hold the home or the
+# directory where the action starts don't count.
+reprise_is_in_private_directory() {
+  set -- "${_above:-/}"
+  while [ -n "${1%/*}" ]; do
+    case ${HOME-}/$_newline$reprise_start/ in "${1%/*}"/* | *"$_newline${1%/*}"/*) break ;; esac
+    set -- "${1%/*}" "$@"
+  done
+  case $(stat -L -c %a: -- "$@") in *[0246]:*) ;; *) return 1 ;; esac
+}
+
 reprise_foresee() {
   reprise_target
   _above=$_directory
@@ -81,7 +92,8 @@ reprise_foresee() {
     exit 77
   fi
   reprise_foresee_rights
-  case $(stat -L -c %a -- "${_above:-/}") in *[1357]) _closed= ;; *) _closed=${_is:+-} ;; esac
+  _closed=
+  if [ -n "$_is" ] && reprise_is_in_private_directory; then _closed=-; fi
   printf '%s\n' "$_closed$_is" "$_will"
   exec 3>&1
   # A pipeline returns only its last command's status, so both sides report on descriptor 4.

@@ -261,6 +261,11 @@ reprise_lots() {
   # `.` is never moved.
   lots_dotted=.
   case $lots_pattern in ['*?[']*) lots_dotted=.$lots_pattern ;; esac
+  lots_size=200
+  # Only one `cp` keeps the names of a file together.
+  if [ -n "$lots_into" ] && [ "$here" != "$there" ] && [ -n "$(find "$lots_from/." ! -type d -links +1 2> /dev/null | head -n 1)" ]; then
+    lots_size=1000000
+  fi
   lots_ifs=$IFS
   IFS=
   set --
@@ -275,7 +280,7 @@ reprise_lots() {
     moved=$((moved + 1))
     if [ -z "$lots_into" ]; then break; fi
     set -- "$@" "$file"
-    if [ "$#" -ge 200 ]; then
+    if [ "$#" -ge "$lots_size" ]; then
       IFS=$lots_ifs
       reprise_carry "$lots_into" "$@"
       IFS=

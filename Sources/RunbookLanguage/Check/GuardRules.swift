@@ -7,7 +7,9 @@ struct GuardRules: FilePass {
   /// `|| exit 1` turns every failure into a no, also that of a missing tool.
   func checkConversion(in text: String, _ code: CodeSyntax, _ role: CodeContext.Role) {
     guard role == .openGuard, let found = text.firstRange(of: #/\|\| *exit 1\s*$/#),
-      !text.hasPrefix("test "), !text.hasPrefix("[")
+      // These are built into the shell, and can't be missing.
+      !text[..<found.lowerBound].contains(
+        #/(?:^|[\n;&])\s*(?:test|\[\[?|command -v|type) [^\n;&]*$/#)
     else { return }
     report(
       .guardNegation, "with `|| exit 1`, a missing tool or any other error would count as a no",

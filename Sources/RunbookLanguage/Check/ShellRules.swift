@@ -14,32 +14,11 @@ struct ShellRules: FilePass {
         at: place(offset, syntax), help: "remove the spaces and tabs before and after the word")
     }
     if role != .shell, role != .secret { checkErrexit(in: code, shell, syntax) }
-    checkHandedScripts(in: code, syntax)
-  }
-
-  private func checkHandedScripts(in code: Code, _ syntax: CodeSyntax) {
-    let script: HandedScript? = HandedScript.all(in: code.text).first { script in
-      let options: [String] = Array(
-        script.launcher.drop { !ShellCode.shells.contains(Self.name(of: $0)) })
-      return script.goesOn
-        && !options.contains { Self.namesErrexit(Self.unquoted($0)) && !$0.contains(";") }
-        && !Self.settings(in: script.text).contains(where: Self.namesErrexit)
+    if let script = HandedScript(in: code.text) {
+      reject(
+        .lostErrexit, HandedScript.summary, at: place(script.offset, syntax),
+        help: HandedScript.help)
     }
-    guard let script else { return }
-    reject(
-      .lostErrexit,
-      "this script gets a shell of its own, which continues after a command has failed",
-      at: place(script.offset, syntax),
-      help: "begin the script with `set -e`, or with `set +e` if it checks each status itself")
-  }
-
-  /// `ssh` takes a command and its options in one word.
-  private static func name(of word: String) -> String {
-    String(unquoted(word).prefix { $0 != " " }.split(separator: "/").last ?? "")
-  }
-
-  private static func unquoted(_ word: String) -> Substring {
-    word.filter { !"'\"".contains($0) }[...]
   }
 
   private func checkDialect(
@@ -71,8 +50,8 @@ struct ShellRules: FilePass {
     let goesOn: Bool =
       shell.commands.count > 1
       || shell.commands.contains { $0.name == "done" || library.functions[$0.name] != nil }
-    guard goesOn, !Self.namesErrexit(interpreter[...]),
-      !settings(of: code, shell).contains(where: Self.namesErrexit)
+    guard goesOn, !HandedScript.namesErrexit(interpreter[...]),
+      !settings(of: code, shell).contains(where: HandedScript.namesErrexit)
     else { return }
     let start: Int = guardRules.mark(0, in: syntax).start
     reject(
@@ -83,24 +62,12 @@ struct ShellRules: FilePass {
 
   /// The `set` commands in the code and in what it calls.
   private func settings(of code: Code, _ shell: ShellCode) -> [Substring] {
-    Self.settings(in: code.text + "\n" + library.text(reachedBy: shell.commands.map(\.name)))
-  }
-
-  private static func settings(in text: String) -> [Substring] {
+    let text: String = code.text + "\n" + library.text(reachedBy: shell.commands.map(\.name))
     let keywords: [Substring] = ["do", "else", "then"]
     return text.split(separator: "\n").flatMap { line in
       line.prefix { $0 != "#" }.split(whereSeparator: ";&|(){".contains)
     }.filter { command in
       command.split(whereSeparator: \.isWhitespace).first { !keywords.contains($0) } == "set"
-    }
-  }
-
-  /// Turning the option off counts too: the author has thought of it.
-  private static func namesErrexit(_ command: Substring) -> Bool {
-    command.split(whereSeparator: \.isWhitespace).contains { word in
-      word == "errexit"
-        || (word.first == "-" || word.first == "+") && word.dropFirst().allSatisfy(\.isLetter)
-          && word.contains("e")
     }
   }
 

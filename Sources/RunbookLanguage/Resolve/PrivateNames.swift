@@ -40,7 +40,7 @@ struct PrivateNames {
 
   /// The words that may be a variable or a function. A text that `echo` or `printf` prints is neither, unless it expands them.
   private static func uses(in code: String) -> Set<String> {
-    let printed = #/\b(?:echo|printf)(?: +(?:'[^']*'|"[^"$`]*"))+(?=\s*(?:$|[;\n)}]))/#
+    let printed = #/\b(?:echo|printf)(?: +(?:'[^'$`]*'|"[^"$`]*"))+(?=\s*(?:$|[;\n)}]))/#
     return SecretFlow.words(of: code.replacing(printed, with: ""))
   }
 

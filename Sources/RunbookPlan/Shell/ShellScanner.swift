@@ -272,6 +272,7 @@ struct ShellScanner {
     }
     guard let command = position.simpleCommand else { return }
     found.simpleCommands[command].words.append(String(decoding: bytes[start..<index], as: UTF8.self))
+    found.simpleCommands[command].end = index
   }
 
   /// Takes the redirection that has just been scanned.

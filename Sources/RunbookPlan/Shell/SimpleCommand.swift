@@ -1,6 +1,8 @@
 /// The words of one command as they are written, and what they say about its standard input.
 struct SimpleCommand: Sendable {
   let offset: Int
+  /// The offset after its last word.
+  var end: Int = 0
   var words: [String] = []
   /// Whether a `<` or a `|` gives it an input of its own.
   var hasInput: Bool = false
@@ -13,7 +15,7 @@ struct SimpleCommand: Sendable {
     "podman", "runuser", "setsid", "ssh", "sshpass", "stdbuf", "su", "timeout",
   ]
   /// These read their input unless an argument names a file.
-  private static let filters: Set<String> = ["cat", "crontab", "perl", "python", "python3", "sort"]
+  private static let filters: Set<String> = ["cat", "sort"]
   /// These read it unless an option gives them their work.
   private static let clients: Set<String> = [
     "dgmgrl", "ftp", "isql", "mariadb", "mysql", "psql", "rman", "sftp", "sqlplus", "tee",
@@ -67,13 +69,13 @@ struct SimpleCommand: Sendable {
   var takesFollowingLines: Bool {
     guard !hasInput, let name = program.first.map(Self.name) else { return false }
     let arguments: ArraySlice<String> = program.dropFirst()
-    if name == "crontab" { return arguments.isEmpty || arguments.last == "-" }
-    if Self.filters.contains(name) {
-      return arguments.allSatisfy { $0.hasPrefix("-") && $0 != "--version" }
+    if Self.filters.contains(name) { return arguments.allSatisfy { $0.hasPrefix("-") } }
+    if ["crontab", "perl", "python", "python3"].contains(name) {
+      return arguments.isEmpty || arguments.last == "-"
     }
-    if arguments.contains("/dev/stdin") || arguments.suffix(2) == ["-f", "-"] { return true }
+    if name == "kubectl" { return arguments.suffix(2) == ["-f", "-"] }
     // A word after the database is its work.
-    if name == "sqlite3" { return arguments.count { !$0.hasPrefix("-") } <= 1 }
+    if name == "sqlite3" { return arguments.count { !$0.hasPrefix("-") } == 1 }
     if name == "dd" { return !arguments.contains { $0.hasPrefix("if=") } }
     return Self.clients.contains(name)
       && !arguments.contains { word in

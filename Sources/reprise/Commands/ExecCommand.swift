@@ -96,12 +96,14 @@ struct ExecCommand: Command {
     if let found = UncheckedPipeline(in: asked.code, ShellCode(asked.code)) {
       throw CommandError.usage(found.summary + "; nothing was run", help: found.help)
     }
-    if let name = asked.spelledCredential {
+    if HandedScript(in: asked.code) != nil {
+      throw CommandError.usage(HandedScript.summary + "; nothing was run", help: HandedScript.help)
+    }
+    if asked.spellsPassword {
       throw CommandError.usage(
-        "the command spells out \(name), which would be stored with the run; nothing was run",
+        "the command spells out a password, which would be stored with the run; nothing was run",
         help:
-          "pipe the value in, and begin the command with `IFS= read -r value;`, or use a `secret` of the site"
-      )
+          "pipe the password in, begin the command with `IFS= read -r value;`, and use \"$value\"")
     }
     let (overrides, hosts) = (
       try override.safeguards(of: "exec"), self.environment.completing(self.hosts)
