@@ -121,6 +121,8 @@ class Place:
     def __init__(self, test, **variables):
         self.test = test
         self.directory = Path(tempfile.mkdtemp(prefix="served-"))
+        # A file in a private directory counts as private.
+        self.directory.chmod(0o711)
         self.runbooks = self.directory / "runbooks"
         self.runbooks.mkdir()
         shutil.copy(HERE / "incident.runbook", self.runbooks)

@@ -183,7 +183,7 @@ package final class LoopbackSSHD: Sendable {
   package static func makeDirectory() throws -> String {
     let path = NSTemporaryDirectory() + "/reprise-sshd-" + UUID().uuidString.prefix(8)
     try FileManager.default.createDirectory(
-      atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+      atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o711])
     return path
   }
 
