@@ -21,6 +21,18 @@ def words(page):
 
 
 class IncidentTests(ServedTest):
+    def inventory(self, *hosts):
+        """Returns the lines that declare these local hosts as `web`."""
+        rows = "".join(f"{host},local\n" for host in hosts)
+        (self.place.runbooks / "hosts.txt").write_text("name,reprise_connection\n" + rows)
+        return 'inventory "hosts.txt" hosts web where name != ""\n'
+
+    def report(self):
+        """The sections of the report by their headings."""
+        head, *sections = self.place.reprise("report", "job").split("\n### ")
+        parts = (section.partition("\n") for section in sections)
+        return {"": head, **{heading: text.strip() for heading, _, text in parts}}
+
     def fail_at_the_second_of_five_hosts(self):
         rows = "".join(f"web-{number},local\n" for number in range(1, 6))
         (self.place.runbooks / "hosts.txt").write_text("name,reprise_connection\n" + rows)
@@ -36,11 +48,149 @@ class IncidentTests(ServedTest):
         for command in (["logs", "job", "healthy"], ["history", "job"], ["report", "job"]):
             self.assertIn("replication: BROKEN", self.place.reprise(*command).split("test -e")[-1])
 
-    def test_a_check_stays_out_of_the_streams_of_an_action(self):
+    def test_a_failed_check_follows_its_action_on_standard_error(self):
         self.place.write("job", f'step dump {{ run `echo rows` {HEALTH} no rollback "it reads" }}')
         self.place.reprise("run", "job", status=1)
-        self.assertEqual(self.place.reprise("logs", "job", "dump", warnings=True), "rows\n")
+        self.place.reprise("resume", "job", status=1)
+        found = "dump ? disk: OK\ndump ? replication: BROKEN\n"
+        self.assertEqual(self.place.reprise("logs", "job", "dump"), "rows\n")
+        self.assertEqual(
+            self.place.reprise("logs", "job", "dump", warnings=True), "rows\n" + found * 2
+        )
         self.assertIn("dump ? replication: BROKEN", self.place.reprise("logs", "job"))
+
+    def test_the_output_of_every_check_can_be_read(self):
+        self.place.write("job", "step look { check `echo well` check `seq 30000; false` }")
+        self.place.reprise("run", "job", status=1)
+        log = self.place.reprise("logs", "job")
+        self.assertNotIn("well", log)
+        self.assertIn("bytes of this stream are kept]", log)
+        self.assertIn("look ? well", self.place.reprise("logs", "job", "--checks"))
+        self.assertEqual(self.place.reprise("logs", "job", "--json"), "")
+        lines = self.place.reprise("logs", "job", "--json", "--checks").splitlines()
+        self.assertEqual(
+            [(row["answer"], row["text"][:4], "isCut" in row) for row in map(json.loads, lines)],
+            [("holds", "well", False), ("doesNotHold", "1\n2\n", True)],
+        )
+
+    def test_the_log_of_a_step_that_a_rewind_has_removed_names_its_hosts(self):
+        head = self.inventory("a", "b") + "step first on web { run `true` rollback `true` }\n"
+        old = "step old on web { run `echo acted` check `echo sick; false` rollback `echo back` }"
+        self.place.write("job", head + old)
+        self.place.reprise("run", "job", status=1)
+        self.place.write("job", head)
+        self.place.reprise("resume", "job", "--rewind", "--yes")
+        self.assertCountEqual(
+            self.place.reprise("logs", "job", "old").splitlines(),
+            [f"old@{host} {line}" for host in "ab" for line in ("| acted", "? sick", "| back")],
+        )
+
+    def test_the_report_opens_with_a_failure_that_a_resume_has_overcome(self):
+        action = "run `test -e room || { echo 'orders is' full >&2; exit 3; }`"
+        self.place.write("job", f'step schema "Migrate" {{ {action} no rollback "compatible" }}')
+        self.place.reprise("run", "job", status=1)
+        (self.place.runbooks / "room").touch()
+        self.place.reprise("resume", "job")
+        parts = self.report()
+        self.assertEqual(list(parts)[1:4], ["What failed", "What people did", "What remains"])
+        self.assertIn("**Of that, stopped**", parts[""])
+        self.assertRegex(parts["What failed"], "Migrate.*exit status 3\n.*orders is full")
+        self.assertIn("state now: done", parts["What failed"])
+        self.assertIn("schema “Migrate”: retried, by ", parts["What people did"])
+        self.assertEqual(parts["What remains"], "Nothing.")
+
+    def test_the_report_says_what_a_failed_rollback_has_left(self):
+        self.place.write(
+            "job",
+            self.inventory("a", "b")
+            + """step silence { run `true` rollback `true` }
+            step upgrade on web { run `true` rollback `test $host = a` }""",
+        )
+        self.place.reprise("run", "job")
+        self.place.reprise("rollback", "job", "--yes", status=1)
+        parts = self.report()
+        self.assertRegex(parts["What people did"], r"\A.*: rollback started, by .*\Z")
+        self.assertNotIn("Resumed", parts[""])
+        self.assertEqual(
+            parts["What remains"].splitlines(),
+            [
+                "- **Its rollback has failed**: upgrade (b)",
+                "- **Not undone**: silence",
+                "- **Not undone**: upgrade (b)",
+            ],
+        )
+
+    def test_the_report_names_the_work_that_a_correction_has_kept(self):
+        steps = """input port = 443
+        step firewall { run `echo $port` rollback `true` }
+        step reload { run `test $port = 8443` rollback anytime `true` }"""
+        self.place.write("job", steps)
+        self.place.reprise("run", "job", status=1)
+        keep = ["--input=port=8443", "--adopt", "--accept=firewall", "--yes"]
+        self.place.reprise("resume", "job", *keep)
+        parts = self.report()
+        for view in (parts["What people did"], self.place.reprise("history", "job")):
+            self.assertIn("goes on without undoing firewall and reload, by ", view)
+            self.assertIn("input corrected, by ", view)
+        self.assertIn("and not repeated**: firewall\n", parts["What remains"])
+        self.assertIn("the earlier attempt was not undone**: reload", parts["What remains"])
+
+    def test_the_report_credits_no_host_with_the_items_of_another(self):
+        step = "step fill on web { run `test $host$table != by` rollback anytime `true` }"
+        loops = f'rolling web by 1 {{ for table in ["x", "y"] {{ {step} }} }}'
+        self.place.write("job", self.inventory("a", "b") + loops)
+        self.place.reprise("run", "job", status=1)
+        parts = {name: text.replace("\\", "") for name, text in self.report().items()}
+        self.assertIn("❌ fill (b) [y]", parts["What failed"])
+        self.assertIn("in place**: fill [x] and [y] (a); [x] (b)", parts["What remains"])
+        self.assertIn("| fill [x] | b | ✅ done |", parts["What was done"])
+
+    def test_a_correction_lists_all_that_it_has_changed(self):
+        def write(word):
+            steps = [f"step s{number} {{ check `echo {word}{number}` }}" for number in range(45)]
+            twins = [f"step {name} {{ check `echo {word}` }}" for name in ("one", "two")]
+            self.place.write("job", "\n".join([f"step healthy {{ {HEALTH} }}", *twins, *steps]))
+
+        write("old")
+        self.place.reprise("run", "job", status=1)
+        write("new")
+        self.place.reprise("resume", "job", "--adopt", "--yes", status=1)
+        history = self.place.reprise("history", "job")
+        self.assertEqual(history.count(" → "), 46)
+        self.assertIn("one and two, check", history)
+        self.assertIn("and 6 more: `reprise history ", self.report()["What people did"])
+
+    def test_the_report_has_the_cause_of_the_last_of_many_failures(self):
+        step = """step fill { run `test $item = 60 && echo rare || echo usual; test -e well`
+          rollback anytime `true` }"""
+        items = ", ".join(f'"{number}"' for number in range(1, 61))
+        self.place.write("job", f"for item in [{items}] {{ on failure continue {step} }}")
+        self.place.reprise("run", "job", status=1)
+        self.assertIn("output: `rare`", self.report()["What failed"])
+
+    def test_a_report_of_the_runbook_tells_the_same(self):
+        self.place.write("job", f'report "{self.place.directory}/told.md"\n' + DEPLOY)
+        self.place.reprise("run", "job", status=1)
+        self.place.reprise("resume", "job", "--rewind", "--input", "pages=7", "--yes")
+        told = (self.place.directory / "told.md").read_text()
+        self.assertIn("no room for 4200", told)
+        self.assertIn("42 → 7", told)
+
+    def test_the_error_that_has_caused_a_rewind_stays_on_the_page(self):
+        self.place.write("job", DEPLOY.replace("anytime", "").replace("$pages = 7", "-e fixed"))
+        self.place.serve()
+        ada = self.place.invite("ada")
+        run = ada.wait(ada.start("job"), "failed")
+        (self.place.runbooks / "fixed").touch()
+        ada.decide(run, "rewind", task="prepare")
+        # Only a person can say that the rollback of a failed action is safe.
+        ada.decide(ada.wait(run, "stopped"), "rerun", task="start")
+        ada.wait(run, "succeeded")
+        for path in (
+            f"/run/{run['run']}/log?step=start",
+            f"/api/v1/runs/{run['run']}/output?task=start&attempt=all",
+        ):
+            self.assertIn("no room for 4200", ada.send("GET", path).text)
 
     def test_a_correction_keeps_its_cause_and_its_old_value(self):
         self.place.write("job", DEPLOY)
@@ -114,6 +264,9 @@ class IncidentTests(ServedTest):
         tasks = map(json.loads, self.place.reprise("show", run, "--json").splitlines())
         failed = [(task["step"], task["host"]) for task in tasks if task["state"] == "failed"]
         self.assertEqual(failed, [("healthy", "web-2")])
+        parts = self.report()
+        self.assertIn("healthy on web-2: left for later with --limit", parts["What people did"])
+        self.assertIn("**Still failed**: healthy (web-2)", parts["What remains"])
 
     def test_the_id_and_the_link_of_an_archived_run_lead_to_it(self):
         self.place.write("job", 'step act { run `echo acted` no rollback "harmless" }')

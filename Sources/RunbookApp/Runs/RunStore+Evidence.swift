@@ -33,16 +33,18 @@ extension RunStore {
     return evidence
   }
 
-  /// Many hosts may fail alike, so only the first few of each step, attempt number and status are read.
-  @MainActor fileprivate func lastLinesOfFailedAttempts(_ state: RunState) async -> [AttemptKey: [String]] {
-    var (counts, tails): ([String: Int], [AttemptKey: [String]]) = ([:], [:])
-    for attempt in state.attempts.values where tails.count < 500 {
-      guard let end = attempt.end, let status = end.status, status != 0, !end.isUnchanged else { continue }
-      let kind: String = "\(attempt.task.step) \(attempt.attempt.number) \(status)"
-      counts[kind, default: 0] += 1
-      if counts[kind, default: 0] <= 50 { tails[attempt.id] = (try? await lastLines(of: attempt.id, state))?.unlessEmpty }
+  /// Like `evidence`, but with the last lines of every action that has not succeeded, whatever has happened since.
+  @MainActor package func wholeEvidence(of state: RunState) async -> RunEvidence {
+    var found: RunEvidence = await evidence(of: state)
+    for attempt in state.attempts.values where attempt.output.kept + attempt.error.kept > 0 {
+      guard attempt.end?.status != 0, attempt.end?.isUnchanged != true else { continue }
+      found.failedAttempts[attempt.id] = (try? await lastLines(of: attempt.id, state))?.unlessEmpty
     }
-    return tails
+    for task in state.troubledTasks where found.tails[task.id] == nil {
+      guard case .failed(.action)? = task.outcome, let last = state.lastForwardAttempt(of: task) else { continue }
+      found.tails[task.id] = found.failedAttempts[last.id]
+    }
+    return found
   }
 
   /// For a file action that an `apply` follows. Its file is unchanged only if every attempt was refused.
@@ -134,8 +136,7 @@ extension RunStore {
       // Events appended after the verification are left to the next report.
       let proven = Array(facts.prefix(events))
       for fact in proven { state.apply(fact) }
-      var found: RunEvidence = await evidence(of: state)
-      found.failedAttempts = await lastLinesOfFailedAttempts(state)
+      let found: RunEvidence = await wholeEvidence(of: state)
       return RunDocument(
         state, facts: proven, began: (source.plan, source.binding), chainHead: head.hexadecimal,
         isInterrupted: run.state == .interrupted, evidence: found)

@@ -13,8 +13,14 @@ package struct SessionReporter: Reporter {
   {
     do throws(JournalError) {
       let facts = try await store.facts(of: state.runID, after: 0, limit: .max).map(\.fact)
+      // A summary has no room for the course of events.
+      let source: RunSource? =
+        report.summary == nil ? try? await store.source(of: state.runID) : nil
+      let evidence: RunEvidence? =
+        report.summary == nil ? await store.wholeEvidence(of: state) : nil
       return MarkdownReport.render(
         report, of: state, facts: facts + [last].compactMap(\.self),
+        began: source.map { ($0.plan, $0.binding) }, evidence: evidence,
         time: SessionReporter.local)
     } catch {
       return nil

@@ -18,17 +18,6 @@ struct Incident {
 
   let entries: [Entry]
 
-  /// Whether a run with this event has a story to tell.
-  static func isTrouble(_ event: Event) -> Bool {
-    switch event {
-    case .taskEnded(_, .failed), .rollbackTaskEnded(_, .failed), .retryScheduled, .stepFailed,
-      .doubtRaised, .hostGivenUp, .hostAbandoned, .adopted, .rewindStarted, .rollbackStarted,
-      .denied, .ownerLeft(.drifted), .cancelRequested:
-      true
-    default: false
-    }
-  }
-
   /// - Parameter tails: the last lines of failed attempts.
   init(_ history: [HistoryRow], tails: [AttemptKey: [String]]) {
     var troubled: Set<Place> = []
@@ -49,8 +38,8 @@ struct Incident {
       // Nor may a task's later row join an entry that stands before its earlier one.
       let turn: Int = turns[place].map { $0.number + ($0.state == row.state ? 0 : 1) } ?? 0
       turns[place] = (row.state, turn)
-      let output: [String] = (row.key.flatMap { tails[$0] } ?? []).map { line in
-        (row.host.map { line.replacing($0, with: "") } ?? line).filter { !$0.isNumber }
+      let output: [[UInt8]] = (row.key.flatMap { tails[$0] } ?? []).map {
+        Self.gist(of: $0, on: row.host)
       }
       told.append((Likeness(row, stage: [period, turn], output: output), row))
     }
@@ -63,6 +52,13 @@ struct Incident {
     }
   }
 
+  /// The line without numbers and the host's name.
+  private static func gist(of line: String, on host: String?) -> [UInt8] {
+    func letters(_ text: String) -> [UInt8] { text.utf8.filter { !(0x30...0x39).contains($0) } }
+    let name: [UInt8] = letters(host ?? "")
+    return name.isEmpty ? letters(line) : letters(line).replacing(name, with: [UInt8]())
+  }
+
   private struct Place: Hashable {
     let step: StepPath?
     let host: String?
@@ -71,48 +67,14 @@ struct Incident {
 
   private struct Likeness: Hashable {
     let stage: [Int]
-    /// Without numbers and the host's name.
-    let output: [String]
+    let output: [[UInt8]]
     var row: HistoryRow
 
-    init(_ given: HistoryRow, stage: [Int], output: [String]) {
+    init(_ given: HistoryRow, stage: [Int], output: [[UInt8]]) {
       (self.stage, self.output, row) = (stage, output, given)
       (row.time, row.host, row.batch, row.items) = (Timestamp(milliseconds: 0), nil, [], [])
       (row.duration, row.attempt, row.key) = (nil, nil, nil)
     }
-  }
-}
-
-extension Incident.Entry {
-  /// `❌ install on db-1 and db-2: the action failed with exit status 3`
-  func text(_ words: ReportWords) -> String {
-    let items: [String] = rows.map(\.items).filter { !$0.isEmpty }.withoutRepeats.map(
-      ItemText.label)
-    let hosts: String = words.list(rows.compactMap(\.host).withoutRepeats, most: 30)
-    let step: String = [first.step ?? "", words.list(items, most: 20)].filter { !$0.isEmpty }
-      .joined(separator: " ")
-    let subject: String = [step, hosts].filter { !$0.isEmpty }.joined(
-      separator: words(" on ", " sur "))
-    let person: String? = first.by.map { words("by ", "par ") + $0 }
-    let what: String = [outcome(words), first.note, person].compactMap(\.self).filter {
-      !$0.isEmpty
-    }
-    .joined(separator: ", ")
-    let sign: String = isFailure ? "❌ " : ""
-    return [sign + subject, what, first.comment ?? ""].filter { !$0.isEmpty }
-      .joined(separator: words.colon + " ")
-  }
-
-  private func outcome(_ words: ReportWords) -> String? {
-    guard let state = first.state, first.kind != .event else { return nil }
-    let times: Int =
-      Dictionary(grouping: rows) { "\($0.host ?? "") \($0.batch)" }.values.map(\.count).max() ?? 1
-    let count: String = times > 1 ? " " + words.count(times, "time") : ""
-    if state == .rolledBack { return words("undone", "défait") }
-    let undoing: String = first.kind == .rollback ? words("rollback ", "retour arrière ") : ""
-    // The note of a failure says that it is one.
-    let word: String = state == .failed && (undoing + count).isEmpty ? "" : words.shown(state)
-    return undoing + word + count
   }
 }
 

@@ -28,7 +28,7 @@ package enum JSONReport {
         ("undoneAcrossVersions", changed.mixed.map(\.description).unlessEmpty),
         ("leftHalfDone", changed.dropped.map(\.description).unlessEmpty),
         ("partlyUndone", changed.remainders.map(\.task.description).withoutRepeats.unlessEmpty),
-        ("incident", document.incident(words).entries.unlessEmpty),
+        ("incident", document.isTroubled ? document.incident(words).entries.unlessEmpty : nil),
         ("notReached", document.rollouts.flatMap(\.notReached).unlessEmpty),
         ("result", document.situation.result))
     }

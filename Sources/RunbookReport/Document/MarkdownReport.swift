@@ -30,9 +30,10 @@ package struct MarkdownReport {
   /// The text of a `report` declaration: the whole document or, with `summary`, one screen that links to it.
   package static func render(
     _ declaration: ReportDeclaration, of state: RunState, facts: [Fact],
+    began: (plan: Plan, binding: Binding)? = nil, evidence: RunEvidence? = nil,
     time: @escaping (Timestamp) -> String
   ) -> String {
-    let document = RunDocument(state, facts: facts)
+    let document = RunDocument(state, facts: facts, began: began, evidence: evidence)
     let words = ReportWords(ReportWords.Language(rawValue: declaration.language) ?? .en)
     guard declaration.summary != nil else { return render(document, words, time: time) }
     let summary = ReportSummary(report: declaration, state: state, document: document, words: words)

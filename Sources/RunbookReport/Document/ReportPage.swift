@@ -30,8 +30,8 @@ enum ReportBlock {
   case folded(title: String, printed: String)
 }
 
-/// The content of a report, in one language and in order: the outcome and the failures, the tests, all steps,
-/// then the evidence.
+/// The content of a report, in one language and in order: the outcome, what failed, what people did and what remains;
+/// then the course of events, the tests, all steps and the evidence.
 struct ReportPage {
   let title: String
   let status: String
@@ -59,20 +59,17 @@ struct ReportPage {
     documentation = document.documentation
     events = words("\(document.events) events", "\(document.events) événements")
     chainHead = document.chainHead.map { (words("chain head", "tête de chaîne"), $0) }
-    let tests = self.tests
-    blocks = [.items(facts(tests: tests))]
+    let (tests, incident) = (self.tests, document.incident(words))
+    blocks = [.items(facts(tests: tests, incident))]
+    let failures: [ReportBlock.Item] = FailureSection(story: story).items(incident)
+    add(words("What failed", "Ce qui a échoué"), .items(failures))
     add(
-      words("Processes that could not be ended", "Processus impossibles à arrêter"),
-      .items(document.situation.stillChanged.survivors.map { item($0.description, $1.joined(separator: ", ")) }))
-    add(words("Hosts left behind", "Hôtes abandonnés"), .items(document.situation.leftBehind.map(leftBehind)))
-    for (title, reason, steps) in document.situation.notRun(words) { add(title, .items(steps.map { item($0, reason) })) }
-    add(words("What failed", "Ce qui a échoué"), .items(document.failures.map(failure)))
-    let changed = document.situation.stillChanged
-    let pending = changed.remaining(in: document.state, words) + changed.pending(in: document.state, words)
-    add(words.stillChanged, .items(pending.map { item($0.label, $0.text) }))
-    let unfinished = document.rollouts.map { item(document.state.index.displayName(of: $0.loop).filter { $0 != "`" }, $0.text(words, most: 30)) }
-    add(words("Not finished", "Inachevé"), .items(unfinished))
-    add(words("What happened", "Ce qui s'est passé"), .items(story))
+      words("What people did", "Décisions"), story.decisions(incident),
+      orElse: failures.isEmpty ? nil : words("Nobody has intervened.", "Personne n'est intervenu."))
+    add(
+      words("What remains", "Ce qui reste"), RemainderSection(document: document, words: words).items,
+      orElse: document.isTroubled && document.outcome?.isFinal == true ? words("Nothing.", "Rien.") : nil)
+    add(words("What happened", "Ce qui s'est passé"), .items(story.timeline(incident)))
     add(words("Results", "Constats"), .items(results))
     add("Tests", .table(["", "test", words("hosts", "hôtes"), words("found", "constaté")], tests))
     add(
@@ -103,7 +100,6 @@ struct ReportPage {
       words("Inputs", "Paramètres"),
       .items(document.inputs.map { ReportBlock.Item(name: $0.name, value: $0.value, isCode: true) })
     )
-    add(words("Operator decisions", "Décisions"), .items(decisions))
     let evidence = outputs.filter(Self.isEvidence)
     if !evidence.isEmpty { blocks.append(.heading(words("Evidence", "Pièces"))) }
     for output in evidence {
@@ -111,6 +107,8 @@ struct ReportPage {
         .folded(title: "\(words.name(of: output)), \(output.step)", printed: output.value))
     }
   }
+
+  private var story: IncidentText { IncidentText(document: document, words: words, time: timeOfDay) }
 
   /// Adds a section, unless it is empty.
   private mutating func add(_ title: String, _ block: ReportBlock) {
@@ -121,7 +119,11 @@ struct ReportPage {
     }
   }
 
-  private func facts(tests: [[ReportBlock.Cell]]) -> [ReportBlock.Item] {
+  private mutating func add(_ title: String, _ items: [ReportBlock.Item], orElse sentence: String?) {
+    add(title, items.isEmpty ? sentence.map(ReportBlock.paragraph) ?? .items([]) : .items(items))
+  }
+
+  private func facts(tests: [[ReportBlock.Cell]], _ incident: Incident) -> [ReportBlock.Item] {
     var items = [
       item(
         words("Run", "Exécution"), "\(document.description.id) (\(document.description.identity))"),
@@ -142,6 +144,8 @@ struct ReportPage {
       if let ended = document.ended {
         items.append(item(words.ended(document), time(ended)))
         items.append(item(words("Took", "Durée"), length(started, ended)))
+        let stopped: Int = document.timeStopped
+        if stopped > 0 { items.append(item(words("Of that, stopped", "Dont à l'arrêt"), DurationText.of(stopped))) }
       }
     }
     if !document.hosts.isEmpty {
@@ -151,58 +155,9 @@ struct ReportPage {
       let limit = document.description.limit.joined(separator: ", ")
       items.append(item(words("Limited to", "Limité à"), limit))
     }
-    if document.owners > 1 {
-      let times = words(
-        Words.count(document.owners - 1, "time"), "\(document.owners - 1) fois")
-      items.append(item(words("Resumed", "Reprises"), times))
-    }
+    let resumes: Int = incident.entries.count(where: \.first.isTakeover)
+    if resumes > 0 { items.append(item(words("Resumed", "Reprises"), words.count(resumes, "time"))) }
     return items
-  }
-
-  /// Empty for a run that has simply failed, since its failure has a section of its own.
-  private var story: [ReportBlock.Item] {
-    let entries: [Incident.Entry] = document.incident(words).entries
-    let isPlain: Bool =
-      document.owners == 1 && document.outcome == .failed && entries.count(where: \.isFailure) <= document.failures.count
-      && !entries.contains { $0.first.kind == .rollback }
-    if isPlain { return [] }
-    let most: Int = 300
-    let items: [ReportBlock.Item] = entries.prefix(most).map { entry in
-      var item = item(timeOfDay(entry.first.time), entry.text(words))
-      let host: String = entry.rows.count > 1 ? entry.output?.host.map { " (\($0))" } ?? "" : ""
-      let output = (entry.output?.lines ?? []).map { (label: words("output", "sortie") + host, text: $0) }
-      item.details = (entry.first.details(words) + output).map { ReportBlock.Item(name: $0.label, value: $0.text, isCode: true) }
-      return item
-    }
-    let rest: String = words("\(entries.count - most) more entries", "\(entries.count - most) autres entrées")
-    return items + (entries.count > most ? [item(rest, Commands().history(document.description.id))] : [])
-  }
-
-  private func leftBehind(_ host: HostLeftBehind) -> ReportBlock.Item {
-    var item = item("⊘ " + host.name, words("by ", "par ") + host.by)
-    item.details = host.facts(in: document.state, words).map { self.item($0.label, $0.text) }
-    return item
-  }
-
-  private func failure(_ row: FailureRow) -> ReportBlock.Item {
-    let (what, why) = words.headline(row)
-    var item = item("❌ " + what, why)
-    if !row.asked.isEmpty {
-      item.details.append(
-        ReportBlock.Item(name: words("check", "contrôle"), value: row.asked, isCode: true))
-    }
-    if let found = words.found(row) {
-      item.details += ([found] + row.alsoFound).map { self.item(words("found", "constaté"), $0) }
-    }
-    for alike in Self.grouped(row.actions, by: \.tail).prefix(8) {
-      let hosts: String = alike.count < row.actions.count ? words.list(alike.compactMap(\.task.host)) : ""
-      let label: String = words("output", "sortie") + (hosts.isEmpty ? "" : " (\(hosts))")
-      item.details += alike[0].tail.map { ReportBlock.Item(name: label, value: $0, isCode: true) }
-    }
-    for remedy in row.advice(in: document.state) {
-      item.details.append(self.item(words("to do", "à faire"), remedy))
-    }
-    return item
   }
 
   /// Hosts that gave an output the same value share one entry.
@@ -244,7 +199,7 @@ struct ReportPage {
         return [.init("❌", .bad), name, hosts(failed.map(\.task)), found(answers)]
       }
       guard answers.isEmpty else {
-        return [sign(answers), name, hosts(answers.map(\.task)), found(answers)]
+        return [sign(answers), name, hostsByResult(answers), found(answers)]
       }
       switch step.state {
       case .satisfied:
@@ -265,10 +220,10 @@ struct ReportPage {
   /// A line for each step, with the time of its slowest host; several where hosts ended differently.
   private var steps: [[ReportBlock.Cell]] {
     steps(where: { _ in true }).flatMap { tasks in
-      Self.grouped(tasks, by: words.whole).map { tasks in
+      Self.grouped(tasks, by: Ending.init).flatMap { Self.byItems($0) { ($0.task.host, $0.items) } }.map { tasks in
         let row = tasks[0]
         let start = tasks.compactMap(\.started).min()
-        let attempts = tasks.map(\.attempts).max() ?? 0
+        let (fewest, attempts) = (tasks.map(\.attempts).min() ?? 0, tasks.map(\.attempts).max() ?? 0)
         let items = tasks.map(\.items).filter { !$0.isEmpty }.withoutRepeats.map(ItemText.label)
         let name = row.task.step + (items.isEmpty ? "" : " " + words.list(items, most: 20))
         return [
@@ -276,9 +231,22 @@ struct ReportPage {
           hosts(tasks.map(\.task)), .init(words.whole(row), tone(row)),
           .init(start.map(timeOfDay) ?? ""),
           .init(tasks.compactMap(\.length).max().map(DurationText.of) ?? ""),
-          .init(attempts == 0 ? "" : "\(attempts)"),
+          .init(attempts == 0 ? "" : fewest == attempts ? "\(attempts)" : "\(fewest)–\(attempts)"),
         ]
       }
+    }
+  }
+
+  /// All that `ReportWords.whole` reads. Comparing it is much quicker than writing the words for each task.
+  private struct Ending: Hashable {
+    let state: RunDocument.RowState
+    let undo: RunDocument.RowState?
+    let hasRemainder: Bool
+    let outputNotKept: String?
+
+    init(_ row: RunDocument.TaskRow) {
+      (state, undo, hasRemainder) = (row.state, row.undo, row.hasRemainder)
+      outputNotKept = row.outputNotKept > 0 ? Words.size(row.outputNotKept) : nil
     }
   }
 
@@ -295,21 +263,13 @@ struct ReportPage {
     }
   }
 
-  /// After a rollback: the steps that the runbook declares can't be undone.
+  /// After a rollback: the steps that the runbook declares can't be undone, but for those under "What remains".
   private var kept: [ReportBlock.Item] {
     guard document.outcome == .rolledBack || document.rows.contains(where: { $0.undo != nil })
     else { return [] }
-    let rows = document.rows.filter { $0.noRollback != nil && $0.attempts > 0 }
+    let told: Set<StepPath> = Set(document.situation.stillChanged.irreversible.map(\.step))
+    let rows = document.rows.filter { $0.noRollback != nil && $0.attempts > 0 && !told.contains($0.task.step) }
     return Self.grouped(rows) { $0.task.step }.map { item($0[0].task.step, $0[0].noRollback ?? "") }
-  }
-
-  private var decisions: [ReportBlock.Item] {
-    document.decisions.map { decision in
-      item(
-        "\(time(decision.time)) \(decision.by)",
-        words.decision(decision.kind) + (decision.task.map { " \($0)" } ?? "")
-          + (decision.comment.map { words.colon + " " + $0 } ?? ""))
-    }
   }
 
   /// The tasks of each step that was not left out.
@@ -332,6 +292,22 @@ struct ReportPage {
     return groups
   }
 
+  /// Splits tasks so that every host of a group has every item of that group.
+  static func byItems<Element>(_ all: [Element], _ place: (Element) -> (host: String?, items: [String])) -> [[Element]] {
+    if all.allSatisfy({ place($0).items.isEmpty }) { return [all] }
+    let byHost: [[Element]] = grouped(all) { place($0).host }
+    return grouped(byHost) { Set($0.map { place($0).items }) }.map { Array($0.joined()) }
+  }
+
+  /// `db-2 (passed on db-1)`
+  private func hostsByResult(_ answers: [RunDocument.CheckRow]) -> ReportBlock.Cell {
+    let failed: [TaskID] = answers.filter { $0.answer != .holds }.map(\.task)
+    let troubled: Set<String?> = Set(failed.map(\.host))
+    let others: [TaskID] = answers.map(\.task).filter { !troubled.contains($0.host) }
+    if failed.isEmpty || others.isEmpty { return hosts(answers.map(\.task)) }
+    return .init(hosts(failed).text + words(" (passed on ", " (réussi sur ") + hosts(others).text + ")")
+  }
+
   /// The hosts of the tasks; for a local step that ran in several batches, the number of times.
   private func hosts(_ tasks: [TaskID]) -> ReportBlock.Cell {
     let names = Self.grouped(tasks.compactMap(\.host)) { $0 }.map { $0[0] }
@@ -343,9 +319,12 @@ struct ReportPage {
         + (rest > 0 ? words(" and \(rest) more", " et \(rest) autres") : ""))
   }
 
-  /// The first line of each answer, without duplicates.
+  /// The first line of each answer, without duplicates. That of a failed check may be a healthy one, so it says if more follows.
   private func found(_ answers: [RunDocument.CheckRow]) -> ReportBlock.Cell {
-    let lines = answers.map { words.found($0) }.filter { !$0.isEmpty }
+    let lines = answers.map { answer in
+      let isCut: Bool = answer.answer != .holds && answer.stage != .unless && answer.found.utf8.split(separator: 0x0A).count > 1
+      return words.found(answer) + (isCut ? " …" : "")
+    }.filter { !$0.isEmpty }
     return .init(Self.grouped(lines) { $0 }.map { $0[0] }.joined(separator: "; "))
   }
 

@@ -158,6 +158,9 @@ package struct ReportWords: Sendable {
 
   func status(_ document: RunDocument) -> String {
     if let record = document.description.notStarted { return status(of: record) }
+    if document.stopped == .detached, document.situation.next.main == .resumeOnAllHosts {
+      return self("⏸ stopped: the hosts outside --limit are pending", "⏸ ARRÊTÉ : il reste les hôtes hors de --limit")
+    }
     return status(
       document.outcome, document.stopped, hasFailed: !document.failures.isEmpty,
       isPartial: document.situation.stillChanged.isPartial,

@@ -161,14 +161,29 @@ package struct RunDocument: Sendable {
   package var chainHead: String?
   package var events: Int
   package let rollouts: [Rollout]
-  /// Empty if nothing has gone wrong, so that such a run is not read twice.
-  private let troubledFacts: [Fact]
+  private let notable: NotableFacts
   private let began: (plan: Plan, binding: Binding)?
   private let failedAttempts: [AttemptKey: [String]]
 
+  /// Whether anything has gone wrong, even if it was put right.
+  var isTroubled: Bool { notable.hasTrouble }
+
+  /// Milliseconds between the stops of the run and the next takeovers.
+  var timeStopped: Int {
+    var (total, since): (Int, Timestamp?) = (0, nil)
+    for fact in notable.facts {
+      switch fact.event {
+      case .runEnded, .ownerLeft: since = since ?? fact.time
+      case .ownerTook: (total, since) = (total + max(0, fact.time.milliseconds - (since ?? fact.time).milliseconds), nil)
+      default: break
+      }
+    }
+    return total
+  }
+
   func incident(_ words: ReportWords) -> Incident {
-    var history = HistoryRows(words.language, plan: troubledFacts.isEmpty ? nil : began?.plan, binding: began?.binding)
-    for fact in troubledFacts { history.take(fact) }
+    var history = HistoryRows(words.language, plan: began?.plan, binding: began?.binding)
+    for fact in notable.facts { history.take(fact) }
     return Incident(history.rows, tails: failedAttempts)
   }
 
@@ -186,8 +201,8 @@ package struct RunDocument: Sendable {
     self.state = state
     self.isInterrupted = isInterrupted
     rollouts = Rollout.all(in: state)
-    troubledFacts = facts.contains { Incident.isTrouble($0.event) } ? facts : []
-    let isCorrected: Bool = troubledFacts.contains { if case .adopted = $0.event { true } else { false } }
+    notable = NotableFacts(facts)
+    let isCorrected: Bool = notable.facts.contains { if case .adopted = $0.event { true } else { false } }
     self.began = began ?? (isCorrected ? nil : (state.plan, state.binding))
     failedAttempts = evidence?.failedAttempts ?? [:]
     situation = RunSituation(asJournaled: state, isInterrupted: isInterrupted, evidence: evidence)

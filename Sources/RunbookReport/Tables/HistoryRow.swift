@@ -38,6 +38,10 @@ package struct HistoryRow: Hashable, Sendable {
   package var changes: [Change] = []
   /// It is no part of an incident: a block has ended as usual, or one command has gone on in a second process.
   var isRoutine: Bool = false
+  /// Something has gone wrong: a failure that no cancel has caused, a doubt, a drift, or a host that was given up.
+  var isSetback: Bool = false
+  /// A process has taken the run over.
+  var isTakeover: Bool = false
 
   init(_ time: Timestamp, _ kind: Kind, note: String = "", by: String? = nil) {
     self.time = time
@@ -49,23 +53,8 @@ package struct HistoryRow: Hashable, Sendable {
 
 /// Folds the facts of a run into rows, in the order in which things happened.
 package struct HistoryRows {
-  private struct Flight {
-    var id: TaskID
-    var attempt: Attempt
-    var started: Timestamp
-    var end: ExchangeEnd?
-    var isInDoubt = false
-    /// Its task starts over, so no end will be recorded for it.
-    var isVoid: Bool = false
-    var answers: [ProbeAnswer] = []
-    /// Bytes that it printed and that are not in the journal.
-    var skipped: [SkipReason: Int] = [:]
-  }
   package private(set) var rows: [HistoryRow] = []
-  private var flights: [TaskID: Flight] = [:]
-  /// The last failed attempt of each task. If only its checks run again, their result gets another row for it.
-  private var failedFlights: [TaskID: Flight] = [:]
-  private var keys: [AttemptKey: TaskID] = [:]
+  private var attempts: JournaledAttempts
   private var answered: Set<TaskID> = []
   private var loops: JournaledItems = .init()
   private var versions: JournaledVersions
@@ -74,6 +63,12 @@ package struct HistoryRows {
 
   private var isDriven: Bool = true
   private var hasRewound: Bool = false
+  private var isCancelled: Bool = false
+  /// The row of the last takeover, and whether that owner has yet to do anything.
+  private var takeover: Int?
+  private var isOwnerNew: Bool = false
+  /// The hosts of the owner's `--limit`.
+  private var limit: Set<String>?
   /// The scopes that are being rolled back; nil stands for a rewind.
   private var undoing: Set<Instance?> = []
   /// The steps of `rollback` blocks. The run passes them on its way forward, and nothing happens then.
@@ -84,6 +79,7 @@ package struct HistoryRows {
   /// - Parameter plan: the one that the run started with. A history is still worth showing if that can't be read.
   package init(_ language: ReportWords.Language = .en, plan: Plan? = nil, binding: Binding? = nil) {
     words = ReportWords(language)
+    attempts = JournaledAttempts(words)
     versions = JournaledVersions(plan: plan, binding: binding)
     if let plan { noteUndoers(of: plan) }
   }
@@ -95,12 +91,8 @@ package struct HistoryRows {
 
   /// All rows, with those of attempts that are still in flight at the end.
   package var all: [HistoryRow] {
-    let open = flights.values.filter { !$0.isInDoubt && !$0.isVoid }.sorted { $0.started < $1.started }
-    if open.isEmpty { return rows }
-    return rows
-      + open.map { flight in
-        row(flight.id, flight, isDriven ? .running : .unwatched, at: flight.started, note: words("since then", "depuis"))
-      }
+    let open: [HistoryRow] = attempts.inFlight(isDriven ? .running : .unwatched)
+    return open.isEmpty ? rows : rows + open.map(withItems)
   }
 
   /// Notes that the owner has died, which no event says.
@@ -109,16 +101,10 @@ package struct HistoryRows {
   package mutating func take(_ fact: Fact) {
     let time = fact.time
     loops.take(fact.event)
-    switch fact.event {
-    case .rollbackStarted(let scope): undoing.insert(scope)
-    case .rollbackEnded(let scope, true), .rollbackHalted(let scope, _): undoing.remove(scope)
-    case .rewindStarted: undoing.insert(nil)
-    case .rewindEnded: undoing.remove(nil)
-    default: break
-    }
+    let requester: String? = follow(fact.event)
     switch fact.event {
     case .taskEnded(let id, let outcome) where outcome.isGood && undoers.contains(id.step):
-      flights[id] = nil
+      attempts.forget(id)
     case .runStarted(let run):
       add(
         time, .event, run.notStarted.map(words.status(of:)) ?? words("run started", "début de l'exécution") + only(run.limit),
@@ -132,7 +118,8 @@ package struct HistoryRows {
           + self.only(only ?? []),
         by: name)
       rows[rows.count - 1].isRoutine = hasRewound
-      hasRewound = false
+      rows[rows.count - 1].isTakeover = true
+      (hasRewound, takeover, isOwnerNew) = (false, rows.count - 1, true)
     case .ownerLeft(let reason):
       (isDriven, hasRewound) = (false, reason == .rewound)
       add(time, .event, words.stopped(reason))
@@ -162,38 +149,34 @@ package struct HistoryRows {
         time, host,
         cause == .distrusted
           ? reason : words("can't be reached: \(reason)", "injoignable : \(reason)"))
+      rows[rows.count - 1].isSetback = true
     case .scopeLeftOut(let scope): add(time, scope, .leftOut, isFalse)
     case .stepLeftOut(let step): add(time, step, .leftOut, isFalse)
     case .omitted(let step): add(time, step, .leftOut, words("not selected", "non sélectionné"))
-    case .stepFailed(let step, let failure): add(time, step, .failed, words.why(failure, []))
+    case .stepFailed(let step, let failure):
+      add(time, step, .failed, words.why(failure, []))
+      rows[rows.count - 1].isSetback = !isCancelled
     case .rollbackStarted(let scope):
       add(time, scope, nil, words("rollback started", "début du retour arrière"))
+      if let requester { (rows[rows.count - 1].kind, rows[rows.count - 1].by) = (.decision, requester) }
     case .rollbackEnded(let scope, let succeeded):
       add(
         time, scope, succeeded ? .rolledBack : .failed,
         succeeded
           ? words("rollback done", "retour arrière terminé")
           : words("rollback failed", "échec du retour arrière"))
-    case .attemptStarted(let id, let attempt):
-      flights[id] = Flight(id: id, attempt: attempt, started: time)
-      keys[attempt.key] = id
-    case .exchangeEnded(let key, let end, _):
-      if let id = keys[key] { flights[id]?.end = end }
-    case .probeAnswered(let key, let answer, _):
-      if let id = keys[key] { flights[id]?.answers.append(answer) }
-    case .polled(let id, _, let answers): flights[id]?.answers += answers
-    case .outputSkipped(let key, _, _, _, let length, let reason):
-      if let id = keys[key] { flights[id]?.skipped[reason, default: 0] += length }
+    case .attemptStarted, .exchangeEnded, .probeAnswered, .polled, .outputSkipped: attempts.take(fact)
     case .retryScheduled(let id, _, let failure):
-      close(id, .failed, at: time, why(failure, id) + words("; retried", " ; nouvel essai"))
+      append(attempts.close(id, .failed, at: time, attempts.why(failure, id) + words("; retried", " ; nouvel essai")))
       explain(failure, of: id)
+    case .taskEnded(let id, .satisfied) where currentHosts?[id.instance]?.contains(id.target) == false:
+      append(attempts.close(id, .leftOut, at: time, words("no longer in the group", "n'est plus dans le groupe")))
     case .taskEnded(let id, let outcome):
-      close(id, outcome, at: time)
+      append(attempts.close(id, outcome, at: time))
       if case .failed(let failure) = outcome { explain(failure, of: id) }
     case .rollbackTaskEnded(let id, let outcome):
-      close(
-        id, outcome.isGood ? .rolledBack : .failed, at: time, note(outcome, id), kind: .rollback)
-      rows[rows.count - 1].isRoutine = outcome.isGood && undoing.isEmpty && failedFlights[id]?.attempt.purpose != .rollback
+      append(attempts.closeRollback(id, outcome, at: time))
+      rows[rows.count - 1].isRoutine = outcome.isGood && undoing.isEmpty && !attempts.hasFailedToUndo(id)
       if case .failed(let failure) = outcome { explain(failure, of: id) }
     case .fileFixed(let step, let path, let digest, let batch):
       guard let change = versions.upload(by: step, batch: batch, of: path, digest) else { break }
@@ -204,6 +187,7 @@ package struct HistoryRows {
       if case .checkFailed(let check) = end.verdict {
         let why = words.why(.check(check), answers).replacing("the check", with: "its check")
         decide(id, time, .event, words("drifted: ", "ne tient plus : ") + why)
+        explain(.check(check), of: id, answers)
       } else if end.verdict != .complete {
         decide(
           id, time, .event,
@@ -211,6 +195,7 @@ package struct HistoryRows {
             "drifted: its check could not be run",
             "ne tient plus : sa vérification n'a pas pu être faite"))
       }
+      if end.verdict != .complete { rows[rows.count - 1].isSetback = true }
     case .compared(let id, _, let answers):
       for answer in answers where answer.answer == .doesNotHold {
         decide(
@@ -231,16 +216,14 @@ package struct HistoryRows {
         : words("marked for rerun", "à relancer")
       decide(id, time, .decision, what, by: by.rawValue)
     case .rollbackSkipped(let id, let by):
-      flights[id] = nil
+      attempts.forget(id)
       decide(id, time, .decision, words("rollback skipped", "retour arrière ignoré"), by: by)
     case .taskReopened(let id, let by):
-      // A lasting discovery that finished while no engine was running is read again.
-      if let flight = flights[id], flight.end?.verdict == .complete, !flight.isInDoubt {
-        close(id, .done, at: time, words("may be out of date", "peut-être périmé"))
-      }
-      flights[id]?.isVoid = true
+      if let finished = attempts.reopen(id, at: time) { append(finished) }
       if answered.remove(id) != nil {
         decide(id, time, .decision, words("to be asked again", "à redemander"), by: by)
+      } else if let host = id.host, limit?.contains(host) == false {
+        decide(id, time, .decision, words("left for later with --limit", "remis à plus tard avec --limit"), by: by)
       } else {
         decide(id, time, .decision, words("retried", "nouvel essai"), by: by)
       }
@@ -262,7 +245,7 @@ package struct HistoryRows {
       currentHosts = currentHosts ?? [:]
       decide(
         id, time, .event,
-        name + words(" is now ", " vaut maintenant ") + "\"\(value.inputText.prefix(200))\"")
+        name + words(" is now ", " vaut maintenant ") + "\"\(value.inputText.prefix(200))\(value.inputText.count > 200 ? "…" : "")\"")
     case .rollbackHalted(let scope, let point):
       add(
         time, scope, .failed,
@@ -277,11 +260,12 @@ package struct HistoryRows {
     case .rewindEnded: add(time, .event, words("rewound", "retour terminé"))
     case .wentBack(let steps) where !steps.isEmpty:
       add(time, .event, words("goes back to repeat ", "revient refaire ") + words.list(steps, most: 12))
-    case .wentBack, .resultsKept: break
+    case .wentBack: break
+    case .resultsKept: noteKept(fact)
     case .taskReinstated(let id):
       decide(id, time, .event, words("made again for the rollback", "refait pour le retour arrière"))
     case .checksRetried(let id, nil):
-      flights[id] = failedFlights.removeValue(forKey: id)
+      attempts.recheck(id)
       decide(id, time, .event, words("only its checks run again", "seules ses vérifications sont refaites"))
     case .checksRetried(let id, let by?):
       decide(id, time, .decision, words("action taken as done; only its checks run", "action tenue pour faite ; seules ses vérifications sont refaites"), by: by)
@@ -297,12 +281,16 @@ package struct HistoryRows {
       for (old, new) in adoption.renamed.sorted(by: { $0.key < $1.key }) {
         add(time, Instance(old), nil, words("continues as \(new)", "devient \(new)"))
       }
-      rename(adoption.renamed)
+      attempts.rename(adoption.renamed)
+      let changes: [HistoryRow.Change] = versions.adopt(adoption)
+      let inputs: Set<String> = Set(adoption.binding.inputs.keys.map { "$" + $0 })
       add(
         time, .decision,
-        words("edited runbook adopted", "la procédure modifiée est adoptée"),
+        !changes.isEmpty && adoption.renamed.isEmpty && changes.allSatisfy { inputs.contains($0.name) }
+          ? words("input corrected", "paramètre corrigé")
+          : words("edited runbook adopted", "la procédure modifiée est adoptée"),
         by: adoption.by)
-      rows[rows.count - 1].changes = versions.adopt(adoption)
+      rows[rows.count - 1].changes = changes
     case .hostUnlocked(let host, let problem):
       guard let problem else { break }
       add(
@@ -316,6 +304,38 @@ package struct HistoryRows {
       .outputLost, .outputUnreadable, .secretsSealed, .conditionReopened:
       break
     }
+  }
+
+  /// Keeps track of the owner and of rollbacks. Returns the person who has taken the run over only to bring this event about.
+  private mutating func follow(_ event: Event) -> String? {
+    var isPurpose: Bool = false
+    switch event {
+    case .locksTaken: return nil
+    case .ownerTook(_, _, _, let only, _): (limit, isCancelled) = (only.map { Set($0) }, false)
+    case .ownerLeft(.answered): if let takeover { rows[takeover].isRoutine = true }
+    case .cancelRequested, .closeRequested: (isCancelled, isPurpose) = (true, true)
+    case .denied: isPurpose = true
+    case .rollbackStarted(let scope):
+      undoing.insert(scope)
+      isPurpose = scope == Instance("")
+    case .rollbackEnded(let scope, true), .rollbackHalted(let scope, _): undoing.remove(scope)
+    case .rewindStarted: undoing.insert(nil)
+    case .rewindEnded: undoing.remove(nil)
+    default: break
+    }
+    defer { isOwnerNew = false }
+    guard isPurpose, isOwnerNew, let takeover else { return nil }
+    rows[takeover].isRoutine = true
+    return rows[takeover].by
+  }
+
+  private mutating func append(_ row: HistoryRow) { rows.append(withItems(row)) }
+
+  private func withItems(_ row: HistoryRow) -> HistoryRow {
+    guard !row.batch.isEmpty, let step = row.step else { return row }
+    var named: HistoryRow = row
+    named.items = loops.items(of: step, batch: row.batch)
+    return named
   }
 
   private mutating func add(
@@ -352,41 +372,40 @@ package struct HistoryRows {
     rows.append(row)
   }
 
-  private mutating func close(_ id: TaskID, _ outcome: TaskOutcome, at time: Timestamp) {
-    switch outcome {
-    case .done: close(id, .done, at: time, "")
-    case .satisfied where currentHosts?[id.instance]?.contains(id.target) == false:
-      close(id, .leftOut, at: time, words("no longer in the group", "n'est plus dans le groupe"))
-    case .satisfied: close(id, .satisfied, at: time, note(outcome, id))
-    case .failed: close(id, .failed, at: time, note(outcome, id))
-    case .abandoned: close(id, .abandoned, at: time, note(outcome, id))
-    case .doneByCheck, .partlyUndone: close(id, .done, at: time, note(outcome, id))
-    case .accepted:
-      close(id, .done, at: time, note(outcome, id))
-      // The time at which an operator accepted the task says nothing about the action's duration.
-      rows[rows.count - 1].duration = nil
-    }
-  }
-
-  /// Adds the failed check to the row that has just been closed.
-  private mutating func explain(_ failure: Failure, of id: TaskID) {
+  /// Adds the failed check to the last row.
+  private mutating func explain(_ failure: Failure, of id: TaskID, _ answers: [ProbeAnswer]? = nil) {
     let last: Int = rows.count - 1
+    rows[last].isSetback = !isCancelled && failure != .cancelled
     rows[last].check = versions.check(failure, of: id.step, isRollback: rows[last].kind == .rollback)
-    rows[last].found = failure.answer(among: failedFlights[id]?.answers ?? []).map { CheckExcerpt($0).markedLines } ?? []
+    rows[last].found = failure.answer(among: answers ?? attempts.answersOfFailure(id)).map { CheckExcerpt($0).markedLines } ?? []
   }
 
   private mutating func abandon(_ host: String, by person: String, at time: Timestamp) {
     var row = HistoryRow(time, .decision, note: words("left behind", "abandonné"), by: person)
     row.host = host
     rows.append(row)
-    for id in flights.keys.filter({ $0.host == host }).sorted(by: { $0.description < $1.description }) {
-      let note =
-        flights[id]?.end == nil
-        ? words("its outcome is unknown", "son résultat est inconnu")
-        : words("its checks were not completed", "ses vérifications sont inachevées")
-      close(id, .abandoned, at: time, note)
-      rows[rows.count - 1].duration = nil
-    }
+    for row in attempts.abandon(host, at: time) { append(row) }
+  }
+
+  private mutating func raise(_ id: TaskID, _ doubt: Doubt, at time: Timestamp) {
+    // A doubt is raised again once the checks have answered.
+    let isListed =
+      attempts.isInDoubt(id)
+      ?? (rows.last { ($0.step, $0.host, $0.batch) == (id.step, id.host, id.batch) }?.state
+        == .inDoubt)
+    if isListed, ![.valueLost, .actionUnfinished, .undrainsLostHost].contains(doubt) { return }
+    append(attempts.raise(id, doubt, at: time))
+    // That one only asks about a failure that has a row of its own.
+    rows[rows.count - 1].isSetback = doubt != .actionUnfinished
+  }
+
+  /// A person has chosen to keep work that a correction has made outdated.
+  private mutating func noteKept(_ fact: Fact) {
+    var steps: [StepPath] = []
+    for case .tasks(.keep, let ids) in fact.adjustments ?? [] { steps += ids.map(\.step) }
+    if steps.isEmpty { return }
+    let note: String = words("goes on without undoing ", "continue sans défaire ") + words.list(steps.withoutRepeats, most: 12)
+    add(fact.time, .decision, note, by: takeover.flatMap { rows[$0].by })
   }
 
   private mutating func noteUndoers(of plan: Plan) {
@@ -394,91 +413,9 @@ package struct HistoryRows {
     plan.forEachStep { if $0.rollbackBlock != nil { undoers.insert($0.path) } }
   }
 
-  private mutating func rename(_ steps: [StepPath: StepPath]) {
-    let moved: [Flight] = flights.keys.filter { steps[$0.step] != nil }.compactMap { flights.removeValue(forKey: $0) }
-    for var flight in moved {
-      flight.id = TaskID(steps[flight.id.step] ?? flight.id.step, on: flight.id.target, batch: flight.id.batch)
-      flights[flight.id] = flight
-      keys[flight.attempt.key] = flight.id
-    }
-  }
-
-  private func why(_ failure: Failure, _ id: TaskID) -> String {
-    let survivors = flights[id]?.end?.survivors ?? []
-    return words.why(failure, flights[id]?.answers ?? [])
-      + (survivors.isEmpty ? "" : "; " + Words.survivors(survivors))
-  }
-
   private var isFalse: String { words("its condition is false", "sa condition est fausse") }
 
   private func only(_ hosts: [String]) -> String {
     hosts.isEmpty ? "" : words(LimitText.only(hosts), " seulement sur " + words.list(hosts))
-  }
-
-  private func note(_ outcome: TaskOutcome, _ id: TaskID) -> String {
-    switch outcome {
-    case .done: ""
-    case .abandoned: words("the run continues without its host", "l'exécution continue sans son hôte")
-    case .partlyUndone: words("only in part", "en partie seulement")
-    case .doneByCheck:
-      words("was in doubt; its check passes", "était en doute ; sa vérification est remplie")
-    case .accepted(let by):
-      words(
-        "was in doubt; accepted as done by \(by)", "était en doute ; considéré comme fait par \(by)"
-      )
-    case .satisfied: words("already satisfied", "déjà le cas")
-    case .failed(let failure): why(failure, id)
-    }
-  }
-
-  private mutating func close(
-    _ id: TaskID, _ state: ShownState, at time: Timestamp, _ note: String,
-    kind: HistoryRow.Kind = .attempt
-  ) {
-    if state == .failed { failedFlights[id] = flights[id] }
-    var row = row(id, flights.removeValue(forKey: id), state, at: time, note: note)
-    if kind == .rollback { row.kind = kind }
-    rows.append(row)
-  }
-
-  private mutating func raise(_ id: TaskID, _ doubt: Doubt, at time: Timestamp) {
-    let flight = flights[id]
-    // A doubt is raised again once the checks have answered.
-    let isListed =
-      flight?.isInDoubt
-      ?? (rows.last { ($0.step, $0.host, $0.batch) == (id.step, id.host, id.batch) }?.state
-        == .inDoubt)
-    if isListed, ![.valueLost, .actionUnfinished, .undrainsLostHost].contains(doubt) { return }
-    flights[id]?.isInDoubt = true
-    rows.append(
-      row(
-        id, flight, .inDoubt, at: time,
-        note: words(FailureWords.of(doubt, host: id.host), words.doubt(doubt))))
-  }
-
-  private func row(
-    _ id: TaskID, _ flight: Flight?, _ state: ShownState, at time: Timestamp, note: String
-  ) -> HistoryRow {
-    var row = HistoryRow(time, flight?.attempt.purpose == .rollback ? .rollback : .attempt)
-    (row.step, row.host, row.batch, row.state) = (id.step, id.host, id.batch, state)
-    row.items = loops.items(of: id.step, batch: id.batch)
-    row.note = note
-    if let flight {
-      for (reason, length) in flight.skipped.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
-        let size = Words.size(length)
-        row.note +=
-          (row.note.isEmpty ? "" : "; ")
-          + words(Words.skipped(length, reason), "sortie non conservée : \(size)")
-      }
-      row.attempt = flight.attempt.number
-      if state == .failed || state == .inDoubt { row.key = flight.attempt.key }
-      row.status = flight.end?.status
-      row.isUnchanged = state == .done && flight.end?.isUnchanged == true
-      if state != .running, state != .unwatched {
-        // Never negative, even if the clock was set back.
-        row.duration = max(0, time.milliseconds - flight.started.milliseconds)
-      }
-    }
-    return row
   }
 }

@@ -13,7 +13,8 @@ struct LogsCommand: Command {
       reprise logs 7f3c                    everything, each line with its task
       reprise logs 7f3c install@db-1       one task: its standard output and standard error byte \
       for byte, on the same two streams (on a terminal, colours are dropped and other \
-      control characters are shown)
+      control characters are shown). Its failed checks go to standard error.
+      reprise logs 7f3c --checks           also the checks that have passed
       reprise logs 7f3c --follow           follow until the run ends or stops
       reprise logs 7f3c --json | jq -j 'select(.stream == "error").text'
       """)
@@ -24,6 +25,7 @@ struct LogsCommand: Command {
   @Argument(help: ArgumentHelp("A task: STEP, STEP@HOST or STEP@HOST#BATCH.", valueName: "task"))
   var task: String?
   @Flag(name: .shortAndLong, help: "Keep printing output while the run is active.") var follow = false
+  @Flag(help: "Show the output of every check, also with --json.") var checks: Bool = false
   @Flag(help: "One JSON object per piece of output (\(Documents.json)).") var json = false
   @OptionGroup var common: CommonOptions
 
@@ -33,6 +35,7 @@ struct LogsCommand: Command {
     var writer: any LogWriter
     // `--adopt` may have renamed steps: match both the name at the time of the output and the current one.
     var isWanted: @Sendable (TaskID) -> Bool = { _ in true }
+    var hasAction: Bool = true
     if let task {
       let name = TaskName(task)
       let names = state.stepNames
@@ -45,7 +48,9 @@ struct LogsCommand: Command {
         now.step = newNames[id.step] ?? id.step
         return [id, now].contains { name.means($0, among: names) }
       }
-      let known = state.tasks.keys.filter(isWanted)
+      // A rewind drops tasks, but not their attempts.
+      let known = Set(state.tasks.keys.filter(isWanted) + state.attempts.values.map(\.task).filter(isWanted))
+      hasAction = (state.index.steps + state.removedSteps).allSatisfy { $0.path != known.first?.step || $0.action != nil }
       if let host = name.host, state.binding.host(host) == nil {
         throw CommandError.noSuchTask(
           task, run: summary.id, steps: state.binding.hosts.map { "\(name.step)@\($0.name)" })
@@ -59,11 +64,10 @@ struct LogsCommand: Command {
       writer = PrefixedLog(style: common.style)
     }
     if json { writer = JSONLog(run: summary.id) }
-    // A program that reads one action's streams gets nothing else in them.
-    let isRaw: Bool = writer is TaskLog && state.tasks.keys.filter(isWanted).allSatisfy { state.index.step($0.step)?.action != nil }
-    let checks: CheckLog? =
-      json || isRaw && !Terminal.isTerminal(.error) ? nil : CheckLog(to: isRaw ? .error : .standard, style: isRaw ? common.errorStyle : common.style)
-    try await write(summary.id, store, isWanted, to: &writer, checks)
+    // A program that reads one action's standard output gets nothing else in it.
+    let isRaw: Bool = writer is TaskLog && hasAction
+    let form: CheckLog.Form = json ? .json(run: summary.id) : isRaw ? .text(.error, common.errorStyle) : .text(.standard, common.style)
+    try await write(summary.id, store, isWanted, to: &writer, json && !checks ? nil : CheckLog(form, showsAll: checks))
     writer.end()
     return writer.isIncomplete ? .failed : .done
   }
@@ -88,7 +92,10 @@ struct LogsCommand: Command {
       for stored in page {
         sequence = stored.sequence
         switch stored.fact.event {
-        case .attemptStarted(let id, let attempt): tasks[attempt.key] = (id, attempt)
+        case .attemptStarted(let id, let attempt):
+          tasks[attempt.key] = (id, attempt)
+          checks?.startOver(id)
+        case .checksRetried(let id, _): checks?.startOver(id)
         case .outputReceived(let key, let stream, let generation, let offset, let length):
           guard let source = source(key, stream), isWanted(source.task) else { continue }
           isSilent = false

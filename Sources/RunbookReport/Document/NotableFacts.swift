@@ -1,0 +1,53 @@
+import RunbookCore
+
+/// The facts of a run, without the attempts of steps that have only ever succeeded.
+///
+/// Those are nearly all the facts of a large run, and an `Incident` has no place for them.
+struct NotableFacts: Sendable {
+  private(set) var facts: [Fact] = []
+  /// Whether the run has a story to tell.
+  private(set) var hasTrouble: Bool = false
+  private var steps: Set<StepPath> = []
+
+  init(_ all: [Fact]) {
+    for fact in all { mark(fact.event) }
+    var keys: Set<AttemptKey> = []
+    for fact in all {
+      switch fact.event {
+      case .attemptStarted(let id, let attempt):
+        guard steps.contains(id.step) else { continue }
+        keys.insert(attempt.key)
+      case .taskEnded(let id, _), .polled(let id, _, _):
+        guard steps.contains(id.step) else { continue }
+      case .exchangeEnded(let key, _, _), .probeAnswered(let key, _, _),
+        .outputSkipped(let key, _, _, _, _, _):
+        guard keys.contains(key) else { continue }
+      case .outputReceived, .outputSet, .secretsSealed: continue
+      default: break
+      }
+      facts.append(fact)
+    }
+  }
+
+  private mutating func mark(_ event: Event) {
+    switch event {
+    case .taskEnded(let id, .failed), .rollbackTaskEnded(let id, .failed),
+      .retryScheduled(let id, _, _), .doubtRaised(let id, _):
+      steps.insert(id.step)
+      hasTrouble = true
+    case .rollbackTaskEnded(let id, _): steps.insert(id.step)
+    case .stepFailed(let step, _):
+      steps.insert(step.path)
+      hasTrouble = true
+    case .adopted(let adoption):
+      // An attempt may begin under one name, and fail under another.
+      steps.formUnion(adoption.renamed.keys)
+      hasTrouble = true
+    case .hostGivenUp, .hostAbandoned, .rewindStarted, .rollbackStarted, .denied,
+      .ownerLeft(.drifted), .cancelRequested:
+      hasTrouble = true
+    case .retired(_, let meaning): for event in meaning { mark(event) }
+    default: break
+    }
+  }
+}
