@@ -130,7 +130,7 @@ class IncidentTests(ServedTest):
         self.place.reprise("resume", "job", *keep)
         parts = self.report()
         for view in (parts["What people did"], self.place.reprise("history", "job")):
-            self.assertIn("goes on without undoing firewall and reload, by ", view)
+            self.assertIn("earlier work kept, not undone: firewall and reload, by ", view)
             self.assertIn("input corrected, by ", view)
         self.assertIn("and not repeated**: firewall\n", parts["What remains"])
         self.assertIn("the earlier attempt was not undone**: reload", parts["What remains"])

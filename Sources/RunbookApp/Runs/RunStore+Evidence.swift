@@ -128,6 +128,7 @@ extension RunStore {
     var facts: [Fact] = []
     let source = try await source(of: run.id)
     let verdict = try await verify(run.id)
+    if case .intact(let events, _) = verdict { facts.reserveCapacity(events) }
     try await forEachFact(of: run.id) { facts.append($0.fact) }
     switch verdict {
     case .broken(let breach): throw .damaged(path: path, detail: breach.detail(run.id))

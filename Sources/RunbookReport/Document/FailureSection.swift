@@ -65,6 +65,12 @@ struct FailureSection {
     details +=
       outputs(of: row) + row.remedies.map { Item(name: words("to do", "à faire"), value: $0) }
     if !row.actions.isEmpty || row.alsoFound.last == "…" { details += log(of: tasks) }
+    if document.outcome == .succeeded {
+      details.append(
+        Item(
+          name: words("afterwards", "ensuite"),
+          value: words("the run succeeded without it", "l'exécution a réussi sans cette étape")))
+    }
     return Item(name: "❌ " + what + state.itemSuffix(tasks), value: why, details: details)
   }
 

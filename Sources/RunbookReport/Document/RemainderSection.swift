@@ -8,6 +8,7 @@ struct RemainderSection {
   let words: ReportWords
 
   private static let mostSteps: Int = 20
+  private static let mostHosts: Int = 12
 
   private var state: RunState { document.state }
   private var changed: StillChanged { document.situation.stillChanged }
@@ -156,8 +157,12 @@ struct RemainderSection {
       }.map { alike in
         let hosts: [String] = alike.compactMap(\.host).withoutRepeats
         if hosts.isEmpty { return state.place(alike) }
-        return (alike[0].batch.isEmpty ? "" : state.itemSuffix(alike))
-          + " (\(words.list(hosts, most: 12)))"
+        let isAll: Bool = hosts.count > Self.mostHosts && hosts.count == document.hosts.count
+        let names: String =
+          isAll
+          ? words("all ", "les ") + words.count(hosts.count, "host")
+          : words.list(hosts, most: Self.mostHosts)
+        return (alike[0].batch.isEmpty ? "" : state.itemSuffix(alike)) + " (\(names))"
       }
       let remark: String = reason.map { words.colon + " " + $0 } ?? ""
       return Item(

@@ -321,11 +321,11 @@ struct ReportPage {
 
   /// The first line of each answer, without duplicates. That of a failed check may be a healthy one, so it says if more follows.
   private func found(_ answers: [RunDocument.CheckRow]) -> ReportBlock.Cell {
-    let lines = answers.map { answer in
-      let isCut: Bool = answer.answer != .holds && answer.stage != .unless && answer.found.utf8.split(separator: 0x0A).count > 1
-      return words.found(answer) + (isCut ? " …" : "")
-    }.filter { !$0.isEmpty }
-    return .init(Self.grouped(lines) { $0 }.map { $0[0] }.joined(separator: "; "))
+    let lines: [String] = Self.grouped(answers) { words.found($0) }.map { alike in
+      let isCut: Bool = alike.contains { $0.answer != .holds && $0.stage != .unless && $0.found.utf8.split(separator: 0x0A).count > 1 }
+      return words.found(alike[0]) + (isCut ? " …" : "")
+    }
+    return .init(lines.filter { !$0.isEmpty }.joined(separator: "; "))
   }
 
   private func sign(_ answers: [RunDocument.CheckRow]) -> ReportBlock.Cell {

@@ -218,9 +218,10 @@ package struct RunDocument: Sendable {
     self.chainHead = chainHead
     events = facts.count
     for fact in facts { decided.take(fact) }
-    let picture = RunPicture(state)
     let moved = MovedTasks(state, facts: facts)
     let reached = Dictionary(grouping: state.steps.keys, by: \.path)
+    // It visits every task, and is needed only for steps that the run has not reached.
+    let picture: RunPicture? = state.index.steps.allSatisfy { reached[$0.path] != nil } ? nil : RunPicture(state)
     // A step that an adopted runbook has removed is reported only if the run had reached it.
     for step in state.index.steps + state.removedSteps.filter({ reached[$0.path] != nil }) {
       add(step, reached[step.path] ?? [], picture, moved)
@@ -228,11 +229,11 @@ package struct RunDocument: Sendable {
   }
 
   private mutating func add(
-    _ step: Step, _ reached: [Instance], _ picture: RunPicture, _ moved: MovedTasks
+    _ step: Step, _ reached: [Instance], _ picture: RunPicture?, _ moved: MovedTasks
   ) {
-    let state = picture.state
+    let state = self.state
     let instances = reached.sorted { $0.batch.lexicographicallyPrecedes($1.batch) }
-    if instances.isEmpty {
+    if instances.isEmpty, let picture {
       rows.append(row(TaskID(step.path), step, nil, Self.unmet(step, picture), state))
     }
     for instance in instances {
@@ -263,7 +264,7 @@ package struct RunDocument: Sendable {
         rows.append(
           row(id, step, task, outcome == nil && state.asks(task) ? .waiting : rowState(task), state)
         )
-        checks += Self.checks(of: task, step)
+        if !task.lastAnswers.isEmpty { checks += Self.checks(of: task, step) }
       }
     }
     for output in step.outputs {

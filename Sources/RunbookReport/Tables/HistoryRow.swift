@@ -404,7 +404,7 @@ package struct HistoryRows {
     var steps: [StepPath] = []
     for case .tasks(.keep, let ids) in fact.adjustments ?? [] { steps += ids.map(\.step) }
     if steps.isEmpty { return }
-    let note: String = words("goes on without undoing ", "continue sans défaire ") + words.list(steps.withoutRepeats, most: 12)
+    let note: String = words("earlier work kept, not undone: ", "travail antérieur gardé, non défait : ") + words.list(steps.withoutRepeats, most: 12)
     add(fact.time, .decision, note, by: takeover.flatMap { rows[$0].by })
   }
 

@@ -33,12 +33,16 @@ package struct TextTable {
   var layout: ([Line]) -> Line {
     return { [rightAligned, widths] row in
       var line = Line()
-      var column = 0
+      // Measuring is what a long table spends its time on, so each cell is measured once.
+      var (column, used) = (0, 0)
       for (index, cell) in row.enumerated() {
-        let slack = rightAligned.contains(index) ? widths[index] - cell.width : 0
-        if !cell.spans.isEmpty, cell.width > 0 {
-          line.pad(to: column + slack)
+        let width: Int = cell.width
+        if width > 0 {
+          let slack: Int = rightAligned.contains(index) ? widths[index] - width : 0
+          let gap: Int = max(0, column + slack - used)
+          line.append(blanks(gap))
           line.append(cell)
+          used += gap + width
         }
         column += widths[index] + 2
       }

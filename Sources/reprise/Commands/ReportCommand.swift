@@ -49,6 +49,7 @@ struct ReportCommand: Command {
         path: common.location.shownState,
         detail: "run \(summary.id) has no event with the given head")
     }
+    LargePages.prepare(forEvents: summary.eventCount)
     let document = try await store.document(of: summary, state: common.location.shownState)
     let words = ReportWords(
       language ?? document.declaredLanguage.flatMap { ReportWords.Language(rawValue: $0) } ?? .en)
