@@ -78,11 +78,18 @@ class Operator:
         if self.fault.lost and "if a host is lost, roll back" in words and not self.typed[1:]:
             if option := re.search(r"roll back with (--[a-z-]+)", words):
                 return f"{offers[-1].replace('resume', 'rollback', 1)} {option[1]}"
-            return next(c for c in offers if c.startswith("reprise rollback"))
+            return self.rollback_among(offers)
         is_fixed = not self.fault.lost and "resume when that is fixed" in words
         if "start a new run" in words and (not is_fixed or "is the leader now" in words):
             return None
         return next((c for c in reversed(offers) if c.startswith("reprise resume")), None)
+
+    def rollback_among(self, offers):
+        """The runbook's own command, or else the one to which the screen points."""
+        if own := [c for c in offers if c.startswith("reprise rollback")]:
+            return own[0]
+        run = next(c for c in offers if c.startswith("reprise show")).split()[2]
+        return re.search(r"reprise rollback .*", self.cluster.reprise("show", run).stdout)[0]
 
     def carry_on(self):
         while len(self.typed) < MOST_COMMANDS and (command := self.next_command()):

@@ -231,6 +231,7 @@ def test_a_backup_has_all_that_its_catalog_lists(cluster):
             procedure.backrest("--type=full", "backup")
             text = said(cluster.start("verify-backup", status=1))
             assert "DAMAGED" in text and words in text and "reprise rollback" not in text
+            assert "Rollback and more" not in text
             assert "Ran SELECT" in text and "STATEMENT" not in text
 
 

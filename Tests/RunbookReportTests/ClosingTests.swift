@@ -42,10 +42,13 @@ import Testing
       closing(rolledBack()).lines(ended: .rolledBack).golden == """
         ✗ install on web-1, web-2 and web-3: the action failed with exit status 3
             Ran      install                                         test.runbook:1
-            Log      reprise logs 7f3c install@web-1
+        Details:  reprise show 7f3c
         Run 7f3c failed after 6.0s; everything it changed is rolled back. To start again:
           reprise run test
         """)
+    #expect(
+      closing(rolledBack()).shown(ended: .rolledBack).golden
+        .contains("\n    Log      reprise logs 7f3c install@web-1\n"))
   }
 
   /// Who has it rolled back knows what failed.
@@ -60,6 +63,15 @@ import Testing
     evidence.files = [id: .written]
     #expect(
       closing(story, evidence).lines(ended: .failed).golden == """
+        ✗ conf on web-1: the file is written, but its `apply` failed with exit status 1
+            Ran      nginx -t                                        test.runbook:1
+        Files changed, but not applied yet:
+            conf on web-1  `nginx -t`
+        Rollback and more:  reprise show 7f3c
+        Run 7f3c stopped after 0ms. After fixing it:  reprise resume 7f3c
+        """)
+    #expect(
+      closing(story, evidence).shown(ended: .failed).golden == """
         ✗ conf on web-1: the file is written, but its `apply` failed with exit status 1
             Ran      nginx -t                                        test.runbook:1
             Log      reprise logs 7f3c conf

@@ -47,6 +47,7 @@ import Testing
             Found    ext4                   (exit status 0, 0.1s, tried 3 times in 10s)
             To do    mount the XFS volume on db-slave-01
         ✓ the other 2 hosts; nothing was changed on any host
+        Details:  reprise show 7f3c
         Run 7f3c stopped after 10s. After fixing it:  reprise resume 7f3c
         """)
   }
@@ -116,9 +117,12 @@ import Testing
         ✗ install on db-master-01, db-slave-01 and db-slave-02: the action failed with signal 9 (killed)
             Ran      install                                         test.runbook:1
             Output   E: no space left on device
-            Log      reprise logs 7f3c install@db-master-01
+        Details:  reprise show 7f3c
         Run 7f3c stopped after 3.0s. After fixing it:  reprise resume 7f3c
         """)
+    #expect(
+      closing(story, evidence).shown(ended: .failed).golden
+        .contains("\n    Log      reprise logs 7f3c install@db-master-01\n"))
   }
 
   @Test func saysWhatIsKnownOfADoubtAndWhatToDecide() {

@@ -41,6 +41,24 @@ import Testing
       ])
   }
 
+  @Test(arguments: [Event.runEnded(.failed), .rollbackStarted(Instance(""))])
+  func carryTheAuthorsAdviceWithItsValues(last: Event) throws {
+    var story = try Story(
+      #"step look on db { require `test -e cfg` else "create cfg on $host" }"#, hosts: ["a"])
+    let id = TaskID("look", host: "a")
+    story.start("look", on: ["a"])
+    story.answer(id, ProbeAnswer(stage: .require, index: 0, answer: .doesNotHold, status: 1))
+    story.end(id, .requireFailed(0), status: nil)
+    story.tell(.taskEnded(id, .failed(.require(0))))
+    story.tell(last)
+    let notice = try #require(notices(story).last)
+    #expect(notice.kind == .fails)
+    for service in [ChatMessage.Service.slack, .mattermost, .teams, .other] {
+      let body = ChatMessage(notice, of: story.state, link: nil).json(for: service)
+      #expect(body.contains("To do") && body.contains("create cfg on a"), "\(body)")
+    }
+  }
+
   @Test func beginWithTheRunbooksResult() throws {
     var story = try Story("step look { output finding from `look` result }")
     story.start("look", on: [nil])

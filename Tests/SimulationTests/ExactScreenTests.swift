@@ -39,11 +39,11 @@ struct ExactScreenTests {
       }
     }
 
-    func closing(_ outcome: RunOutcome) -> String {
-      ClosingText(
+    func closing(_ outcome: RunOutcome, _ part: (ClosingText) -> [Line] = \.lines) -> String {
+      let text = ClosingText(
         state, status: .ended(outcome), clock: .utc, commands: Commands(), now: facts[0].time,
-        evidence: RunEvidence()
-      ).lines.rendered(.plain)
+        evidence: RunEvidence())
+      return part(text).rendered(.plain)
     }
   }
 
@@ -98,8 +98,16 @@ struct ExactScreenTests {
   func theOtherHostsAreCountedOverAllBatches(size: Int, expected: String) async throws {
     let text = try await Screen(
       #"rolling db by \#(size) { step one on db { run `fail` no rollback "a test" } }"#
-    ).closing(.failed)
+    ).closing(.failed, \.linesForObserver)
     #expect(text.contains(expected), "\(text)")
+  }
+
+  @Test func aStoppedRolloutCountsAndNamesTheHostsThatItHasNotReached() async throws {
+    let screen = try await Screen(
+      #"rolling db by 1 { step one on db { run `fail` no rollback "a test" } }"#)
+    let (text, last) = (screen.closing(.failed), try #require(screen.frames.last))
+    #expect(text.contains("\n· rolling db: 2 of 4 hosts done; 1 not reached: db4\n"), "\(text)")
+    #expect(last.contains("rolling db  at 3 of 4 hosts\n"), "\(last)")
   }
 
   @Test func aHostThatAStepExcludesIsNotSaidToBePending() async throws {

@@ -42,7 +42,7 @@ struct SituationTests {
       _ = try await run.drive()
     }
     let expected = [
-      "has not finished:\n    drain on db2", "Not undone yet: drain (db2)",
+      "Not undone yet:\n    db2: drain\n", "Not undone yet: drain (db2)",
       "**Not undone yet**: drain (db2)",
       #""notUndoneYet":["drain@db2#2"]"#,
     ]

@@ -23,8 +23,9 @@ import Testing
         """)
       let ran = try await place.reprise(
         "run", "r", "--transport", transport, "--known-hosts", servers[0].knownHosts)
+      let shown = try await place.reprise("show", "r")
       let suggested = try #require(
-        ran.text.firstMatch(of: #/reprise (logs .*)/#), "\(ran.text)\(ran.errorText)")
+        shown.text.firstMatch(of: #/reprise (logs .*)/#), "\(ran.text)\(ran.errorText)")
       let log = try await place.shell("\"$reprise\" " + suggested.1)
       #expect(log.status == 0 && log.text.contains("host=db("), "\(log.text)")
       #expect(!log.text.contains("hidden99"))

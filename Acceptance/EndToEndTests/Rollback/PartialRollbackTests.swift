@@ -18,7 +18,9 @@ struct PartialRollbackTests {
       step later { run `true` no rollback "never reached" }
       """)
     let run = try await place.reprise("run", "work")
-    #expect(run.text.contains("To undo the steps that can be undone:"), "\(run.text)")
+    #expect(run.text.contains("Rollback and more:  reprise show "), "\(run.text)")
+    let shown = try await place.reprise("show", "work")
+    #expect(shown.text.contains("To undo the steps that can be undone:"), "\(shown.text)")
   }
 
   @Test func aDryRunListsBothKindsAndRecordsNothing() async throws {

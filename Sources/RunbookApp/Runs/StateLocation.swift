@@ -33,7 +33,9 @@ package struct StateLocation: Sendable {
 
   /// Builds the commands that messages suggest, with `--state` if it was given.
   package var commands: Commands {
-    Commands(stateFlags: stateFlags, runbooks: DefaultPlaces.wholeRunbooks)
+    Commands(
+      stateFlags: stateFlags, runbooks: DefaultPlaces.wholeRunbooks,
+      offersShell: !Person.current.isKnown)
   }
   package var stateFlags: [String] {
     let file: String? = ServiceConfiguration.current.flatMap {

@@ -4,11 +4,14 @@ import RunbookCore
 struct CheckText {
   let state: RunState
   let commands: Commands
+  /// False if the screen leaves it to `show` to say where the whole output is.
+  var offersLog: Bool = true
 
-  func lines(_ check: Check, _ answer: ProbeAnswer?, of task: TaskState) -> [Line] {
+  /// - Parameter values: by default, those of `task` alone.
+  func lines(_ check: Check, _ answer: ProbeAnswer?, of task: TaskState, values known: KnownValues? = nil) -> [Line] {
     guard let step = state.index.step(task.id.step) else { return [] }
     let call = NamedCall((answer?.errorText ?? []).split(separator: 10).map { Printable.text(bytes: $0) })
-    let question = (check.isNegated ? "not " : "") + (call.asked ?? asked(check))
+    let question = (check.isNegated ? "not " : "") + (call.asked ?? asked(check, known ?? KnownValues(of: [task.id], step, in: state)))
     var lines = Detail.check.lines(question, remark: check.origin.place) + call.answerLines
     if let answer {
       let isFromErrors: Bool = Self.hasFailedToSay(check, answer) && answer.text.isEmpty && !answer.errorText.isEmpty
@@ -21,7 +24,7 @@ struct CheckText {
         found.count == 1
         ? Detail.found.lines(text, remark: remark)
         : Detail.found.lines([text] + found.dropFirst().dropLast()) + Detail.continued.lines(found[found.count - 1], remark: remark)
-      if excerpt.isCut { lines.append(Detail.log.line(commands.logs(state.runID, state.commandName(of: task.id)))) }
+      if excerpt.isCut, offersLog { lines.append(Detail.log.line(commands.logs(state.runID, state.commandName(of: task.id)))) }
     }
     if answer == nil, let values = values(in: check, step, task.id) {
       lines.append(Detail.found.line(values))
@@ -73,8 +76,8 @@ struct CheckText {
   }
 
   /// The check's text without backticks and without a leading `not`, which the caller adds.
-  private func asked(_ check: Check) -> String {
-    var text = check.text.filter { $0 != "`" }
+  private func asked(_ check: Check, _ known: KnownValues) -> String {
+    var text = known.text(of: check)
     if check.isNegated, text.hasPrefix("not ") { text.removeFirst(4) }
     return text
   }

@@ -1,6 +1,9 @@
 import RunbookCore
 
 /// The last lines that a command prints after driving a run: the run's state, and the command to continue.
+///
+/// After a failure they are the cause, what is still changed, and the command that goes on. Only a choice between
+/// ways to go on adds commands; `show` has those that go back, or look into the failure.
 package struct ClosingText {
   private let state: RunState
   private let clock: ClockText
@@ -8,6 +11,7 @@ package struct ClosingText {
   private let now: Timestamp
   private let evidence: RunEvidence
   private let situation: RunSituation
+  private var isForObserver: Bool = false
 
   package init(
     _ state: RunState, status: RunSummary.State, clock: ClockText, commands: Commands, now: Timestamp,
@@ -24,12 +28,12 @@ package struct ClosingText {
   private var run: String { state.runID }
 
   /// The lines for the command that has driven the run.
-  package var lines: [Line] { stated.isEmpty ? status : [Line()] + stated + status }
+  package var lines: [Line] { (stated.isEmpty ? [] : [Line()] + stated) + status.map(\.foldable) }
 
   /// The runbook's own result, and an empty line after it.
   package var stated: [Line] {
     guard let result = situation.result else { return [] }
-    return result.lines(ReportWords(.en)).map { Line(completed($0)) } + [Line()]
+    return result.lines(ReportWords(.en)).map { Line(completed($0)).foldable } + [Line()]
   }
 
   /// A command that the runbook suggests gets the options that it can't know.
@@ -48,15 +52,17 @@ package struct ClosingText {
         questions.asked(state.questions),
       ].flatMap(\.self)
     case .interrupted:
-      leftBehind.lines + failures + owed + last("was interrupted", ": its process died. To continue:  ")
-    case .stopped(let reason): lines(stopped: reason)
+      cause + leftBehind.lines + owed + last("was interrupted", ": its process died. To continue:  ")
+    case .stopped(let reason): cause + lines(stopped: reason)
     case .ended(let outcome): lines(ended: outcome)
     }
   }
 
   /// The lines for an observer, who has already read `stated`, and that a run succeeded.
   package var linesForObserver: [Line] {
-    guard situation.status == .ended(.succeeded) else { return status }
+    var whole: ClosingText = self
+    whole.isForObserver = true
+    guard situation.status == .ended(.succeeded) else { return whole.status.map(\.foldable) }
     return results + StillChangedText(changed: situation.stillChanged, state: state).remainders
       + leftBehind.lines + LockText(state).lines + copied
   }
@@ -64,8 +70,46 @@ package struct ClosingText {
   private func lines(ended outcome: RunOutcome) -> [Line] {
     if let record = state.description?.notStarted { return [Line("Nothing was started: " + record.reason)] }
     // A closed run names its unfinished actions with their hosts.
-    return (outcome == .closed ? leftBehind.survivors + leftBehind.hosts : leftBehind.lines)
+    return cause + (outcome == .closed ? leftBehind.survivors + leftBehind.hosts : leftBehind.lines)
       + lines(of: outcome) + LockText(state).lines + copied
+  }
+
+  /// Why the run has stopped, which comes before all else.
+  private var cause: [Line] {
+    switch situation.status {
+    case .stopped(.drifted): drifted
+    case .stopped(.hostUnreachable(let hosts)):
+      failures.unlessEmpty.map { $0 + unreachable(hosts) } ?? unreachable(hosts) + rollouts
+    default: tellsFailures ? failures : []
+    }
+  }
+
+  private var tellsFailures: Bool {
+    switch situation.status {
+    case .ended(.failed): !state.isRollbackHalted || state.isDeadEnd || hasFailedNow
+    case .ended(.rolledBack): hasFailedNow
+    case .interrupted, .ended(.rollbackFailed), .stopped(.answered), .stopped(.blackout), .stopped(.detached),
+      .stopped(.inDoubt), .stopped(.hostUnreachable):
+      true
+    default: false
+    }
+  }
+
+  /// Whether the lines leave something to `show`. Whoever decides a doubt needs all of it.
+  private var isBrief: Bool { !isForObserver && tellsFailures && situation.status != .stopped(.inDoubt) }
+
+  /// The alternatives that are no choice of how to go on.
+  private var leftToShow: [NextCommand] {
+    guard isBrief else { return [] }
+    return situation.next.alternatives.filter {
+      if case .finishedByHand = $0 { true } else { $0 == .rollback }
+    }
+  }
+
+  private var pointer: [Line] {
+    guard isBrief, !leftToShow.isEmpty || failureText.hasTrace else { return [] }
+    let lead: String = leftToShow.contains(.rollback) ? "Rollback and more:  " : "Details:  "
+    return Line(lead, .quiet).ending(with: commands.show(run), tone: .quiet)
   }
 
   private var copied: [Line] {
@@ -83,28 +127,28 @@ package struct ClosingText {
     case .succeeded:
       return results + notUndone + StillChangedText(changed: situation.stillChanged, state: state).afterSuccess + [success]
     case .failed where situation.failures.isVerdict && !state.isRollbackHalted:
-      return failures + notUndone + owed + noReturn + alternatives + last("ended", ". To look again:  ")
+      return notUndone + owed + noReturn + alternatives + last("ended", ". To look again:  ")
     case .failed where situation.failures.adviseNewRun && !state.isRollbackHalted:
-      return failures + notUndone + owed + noReturn + alternatives + last("stopped", ". After fixing it, start again:  ")
+      return notUndone + owed + noReturn + alternatives + last("stopped", ". After fixing it, start again:  ")
     case .failed where state.isDeadEnd:
       let what =
         situation.next.main == .rollback
         ? "; the failed part was rolled back, so later steps can't start. To undo the rest:  "
         : RollbackPreview(state).isComplete
           ? "; its changes were rolled back." : "; some of its changes cannot be undone."
-      return failures + notUndone + owed + last("failed", what) + alternatives
+      return notUndone + owed + last("failed", what) + alternatives
     case .failed where state.isRollbackHalted:
-      return (hasFailedNow ? failures : []) + owed + noReturn + alternatives
+      return owed + noReturn + alternatives
         + last("stopped its rollback", ". To run forward again:  ")
     case .failed where state.hasFinalMisselection:
-      return failures + notUndone + owed + noReturn + alternatives
+      return notUndone + owed + noReturn + alternatives
         + last("stopped", "; a resume reads only `lasting` outputs again. After fixing it, start again:  ")
     case .failed where situation.next.main == .startAgain(on: nil):
       let kept = state.hasSomethingToUndo ? "; its changes stay unless you roll it back" : ""
-      return failures + notUndone + owed + noReturn + alternatives
+      return notUndone + owed + noReturn + alternatives
         + last("stopped", "\(kept). A new run asks if it must:  ")
     case .failed where situation.next.main == .rewindKept:
-      return failures + notUndone + owed + noReturn + alternatives + last("stopped", ". To undo that phase, and go on without it:  ")
+      return notUndone + owed + noReturn + alternatives + last("stopped", ". To undo that phase, and go on without it:  ")
     case .failed:
       let lead =
         situation.next.main == .startAgain(on: [])
@@ -113,7 +157,7 @@ package struct ClosingText {
         ? ". After fixing it:  "
         : state.lacksPrecondition
           ? ". After giving that step another host:  " : ". To go on without that value, edit the runbook, then:  "
-      return failures + notUndone + owed + noReturn + alternatives + last("stopped", lead)
+      return notUndone + owed + noReturn + alternatives + last("stopped", lead)
     case .cancelled:
       let by = state.cancelledBy.map { " by \($0)" } ?? ""
       return notUndone + owed + alternatives
@@ -125,13 +169,13 @@ package struct ClosingText {
       let hasUndone: Bool = state.tasks.values.contains(where: \.isUndoneWell)
       let what = isWhole ? "is rolled back" : hasUndone ? "is partly rolled back" : "has undone nothing"
       guard situation.failures.contains(where: { !$0.isRollback && !$0.isCancelled }) else {
-        return (hasFailedNow ? failures : []) + notUndone + last(what, ". To start again:  ")
+        return notUndone + last(what, ". To start again:  ")
       }
       let subject = isWhole ? "everything it changed" : "it"
-      return (hasFailedNow ? failures : []) + notUndone + last("failed", "; \(subject) \(what). To start again:  ")
+      return notUndone + last("failed", "; \(subject) \(what). To start again:  ")
     case .closed: return owed + noReturn + alternatives + closed
     case .rollbackFailed:
-      return failures + notUndone + owed + alternatives
+      return notUndone + owed + alternatives
         + (state.corrections.rewind == nil
           ? last("stopped during rollback", ". After fixing it, to retry the rollback:  ")
           : last("stopped during its rewind", ". After fixing it:  "))
@@ -165,7 +209,10 @@ package struct ClosingText {
 
   private var noReturn: [Line] { NoReturnText(state, commands: commands).points }
 
-  private var alternatives: [Line] { situation.next.alternatives.flatMap(lines(offering:)) }
+  private var alternatives: [Line] {
+    let hidden: [NextCommand] = leftToShow
+    return situation.next.alternatives.filter { !hidden.contains($0) }.flatMap(lines(offering:))
+  }
 
   private func lines(offering command: NextCommand) -> [Line] {
     func offer(_ lead: String) -> [Line] { Line(lead + ":  ").ending(with: commands.text(of: command, state)) }
@@ -202,22 +249,22 @@ package struct ClosingText {
 
   private func ending(_ reason: StopReason) -> [Line] {
     switch reason {
-    case .answered: return failures + owed + last("stopped", ", and has its answer. To continue now:  ")
+    case .answered: return owed + last("stopped", ", and has its answer. To continue now:  ")
     case .rewound: return owed + last("has rewound", ". To continue with the edited runbook:  ")
     case .blackout(let blackout):
       let lead = blackout.isAboutOtherRuns ? "To see which" : "To continue when it is open"
-      return failures + owed + alternatives + last("stopped", ": \(blackout.reason). \(lead):  ")
+      return owed + alternatives + last("stopped", ": \(blackout.reason). \(lead):  ")
     case .detached where situation.next.main == .resumeOnAllHosts:
       let hosts = Words.list(state.deferredHosts)
       let lead =
         state.corrections.rewind == nil
         ? ". Still pending: \(hosts). To continue on those hosts:  "
         : ": its rewind waits for \(hosts), which --limit leaves out. To rewind on all hosts:  "
-      return failures + owed + last("stopped", lead)
+      return owed + last("stopped", lead)
     case .detached:
       let running = state.inFlight.count
       let words = running == 0 ? "" : "; \(Words.count(running, "action")) still running"
-      return failures + owed + last("detached", words + ". To continue:  ")
+      return owed + last("detached", words + ". To continue:  ")
     case .inDoubt:
       let count = state.doubts.count
       let place = state.isRollingBack ? " during rollback" : ""
@@ -236,7 +283,7 @@ package struct ClosingText {
         state.doubts.contains(where: \.doubt.isOfComparison)
         && !state.tasks.values.contains(where: \.isUndoneWell)
       let waiting: [Line] = isUntouched ? [Line("No rollback has completed yet, on any host.")] : []
-      return failures + owed + [head.asProse] + waiting
+      return owed + [head.asProse] + waiting
         + DoubtText(state: state, clock: clock, commands: commands, lineCounts: evidence.lineCounts)
         .lines + alternatives
     case .waitingForPerson:
@@ -247,9 +294,9 @@ package struct ClosingText {
       let by = state.owner.denied.map { " by \($0.by)" } ?? ""
       let what = state.owner.denied.map { $0.task.step + " was denied" } ?? "it was denied"
       return owed + last("stopped", ": \(what)\(by). To be asked again:  ")
-    case .drifted: return drifted + owed + last("stopped", ". After fixing it:  ") + alternatives
+    case .drifted: return owed + last("stopped", ". After fixing it:  ") + alternatives
     case .hostUnreachable(let hosts):
-      return failures + UnreachableText(state: state).lines(hosts.map(entry)) + owed + alternatives
+      return owed + alternatives
         + last("stopped", goingOn(without: hosts))
     case .stateUnusable(let reason, _): return owed + last("stopped", ": \(reason). To continue:  ")
     case .lockHeld(let host, let holder): return lines(lockedOn: host, holder: holder)
@@ -274,7 +321,9 @@ package struct ClosingText {
   /// For an interrupted run whose journal can't be written; all earlier events are safe.
   ///
   /// - Parameter lead: the condition for resuming, such as `When the state can be written again`.
-  package func lines(unrecorded lead: String) -> [Line] { owed + last("stopped", ". \(lead):  ") }
+  package func lines(unrecorded lead: String) -> [Line] {
+    owed + withMainCommand(Line("Run \(run) stopped after \(length). \(lead):  "))
+  }
 
   /// `✓ Option A : réinstallation complète · run 7f3c done in 41s: 12 steps on 3 hosts`
   private var success: Line {
@@ -313,11 +362,34 @@ package struct ClosingText {
       }
   }
 
-  private var failures: [Line] {
-    let lines = FailureText(situation, state, commands: commands).lines
-    guard !lines.isEmpty else { return [] }
-    return lines + stranded + excludedTasks + droppedOut + (others.map { [$0] } ?? [])
+  private var failureText: FailureText {
+    FailureText(
+      situation, state, commands: commands, isBrief: isBrief,
+      onlyRollbacks: isBrief && situation.status == .ended(.rollbackFailed) && !hasFailedNow)
   }
+
+  private var failures: [Line] {
+    let lines = failureText.lines
+    guard !lines.isEmpty else { return [] }
+    let progress: [Line] = rollouts
+    return lines + stranded + excludedTasks + droppedOut + progress
+      + (others(namesHosts: progress.isEmpty).map { [$0] } ?? [])
+  }
+
+  /// `· rolling web: 1 of 12 hosts done; 10 not reached: web-3, web-4 and 8 others`. An observer has it in the tree.
+  private var rollouts: [Line] {
+    guard !isForObserver else { return [] }
+    return Rollout.all(in: state).filter { !$0.notReached.isEmpty }.compactMap { rollout in
+      guard let node = state.index.node(named: rollout.loop) else { return nil }
+      var line: Line = Line()
+      line.append(ShownState.toCome.glyph)
+      line.append(" " + state.index.shortName(of: node), .strong)
+      line.append(": " + rollout.text(ReportWords(.en), most: 3))
+      return line
+    }
+  }
+
+  private func unreachable(_ hosts: [Target]) -> [Line] { UnreachableText(state: state).lines(hosts.map(entry)) }
 
   private var stranded: [Line] {
     let hosts = state.strandedHosts
@@ -360,7 +432,7 @@ package struct ClosingText {
   }
 
   /// `✓ the other 2 hosts; nothing was changed on any host`
-  private var others: Line? {
+  private func others(namesHosts: Bool) -> Line? {
     let failed: [TaskState] = state.tasks.values.filter(\.hasFailed)
     // A step's hosts may be spread over several batches.
     let steps: Set<StepPath> = Set(failed.map(\.id.step))
@@ -370,7 +442,7 @@ package struct ClosingText {
     let done: Set<String> = others.subtracting(state.strandedHosts)
       .subtracting(siblings.filter { $0.undo != .none || !$0.hasSucceeded }.compactMap(\.id.host))
     // After a failed rollback, a ✓ would be taken for that rollback's.
-    let good: Int = state.outcome == .rollbackFailed ? 0 : done.count
+    let good: Int = state.outcome == .rollbackFailed || !namesHosts ? 0 : done.count
     let members: [String] = steps.compactMap { state.index.step($0)?.group }.flatMap { state.members(of: $0, at: nil) }
     let isAll: Bool = good == others.union(members).subtracting(failedHosts).count
     var line = Line()
@@ -451,7 +523,7 @@ package struct ClosingText {
   /// `Run 7f3c stopped after 2s. When it is mended:  reprise resume 7f3c`; the command on a line of
   /// its own where a usual screen would break it.
   private func last(_ what: String, _ lead: String) -> [Line] {
-    withMainCommand(Line("Run \(run) \(what) after \(length)" + lead))
+    pointer + withMainCommand(Line("Run \(run) \(what) after \(length)" + lead))
   }
 
   private func withMainCommand(_ line: Line) -> [Line] {

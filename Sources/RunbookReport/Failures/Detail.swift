@@ -9,6 +9,7 @@ package enum Detail: String {
   case answer = "Answer"
   case output = "Output"
   case log = "Log"
+  case shell = "Shell"
   case cause = "Cause"
   case started = "Started"
   case decide = "Decide"
@@ -30,12 +31,22 @@ package enum Detail: String {
     line.append(rawValue, .quiet)
     line.pad(to: Self.textColumn)
     line.append(exact: text)
+    line.fold = Line.Fold(indent: Self.textColumn, splitsQuotes: !mayHoldCommand)
     return line
+  }
+
+  /// Its text is there to be typed.
+  private var mayHoldCommand: Bool {
+    [.toDo, .log, .shell, .decide, .approve, .deny, .rewrite].contains(self)
   }
 
   /// Only the first line has the label.
   func lines(_ texts: [String]) -> [Line] {
-    texts.enumerated().map { ($0 == 0 ? self : .continued).line($1) }
+    texts.enumerated().map { position, text in
+      var line: Line = (position == 0 ? self : .continued).line(text)
+      line.fold?.splitsQuotes = !mayHoldCommand
+      return line
+    }
   }
 
   /// A remark, such as a place in the runbook, follows its text.

@@ -114,7 +114,7 @@ package struct DoubtText {
           case .doesNotHold: "fails"
           case .cannotTell: "inconclusive"
           }
-        return checks[answer.index].text.filter { $0 != "`" } + " (\(verdict))"
+        return KnownValues(of: [task.id], step, in: state).text(of: checks[answer.index]) + " (\(verdict))"
       }
   }
 }

@@ -10,14 +10,33 @@ package struct FailureText {
   let state: RunState
   let commands: Commands
   private let failures: [TaskFailure]
+  /// The commands that look into a failure are left to `show`.
+  private let isBrief: Bool
   /// More failures than these are only counted.
   private static let most = 12
 
-  init(_ situation: RunSituation, _ state: RunState, commands: Commands) {
+  /// - Parameter onlyRollbacks: leaves out the failures that have led to the rollback, if that has failed itself.
+  init(
+    _ situation: RunSituation, _ state: RunState, commands: Commands, isBrief: Bool = false,
+    onlyRollbacks: Bool = false
+  ) {
     self.state = state
     self.commands = commands
-    failures = situation.failures.filter {
+    self.isBrief = isBrief
+    let all: [TaskFailure] = situation.failures.filter {
       state.index.step($0.step.path) != nil && ($0.isRollback || !Self.isTakenOver($0.task.id, state))
+    }
+    failures = onlyRollbacks ? all.filter(\.isRollback).unlessEmpty ?? all : all
+  }
+
+  /// Whether some code has run and failed, so that a person can look into it.
+  var hasTrace: Bool { failures.contains(where: Self.hasTrace) }
+
+  private static func hasTrace(_ failure: TaskFailure) -> Bool {
+    switch failure.cause {
+    case .require, .unlessCannotTell, .check: failure.answer != nil
+    case .action, .unfinished, .output: true
+    case .notStarted, .download, .group, .unreachable, .cancelled, .unanswered: false
     }
   }
 
@@ -114,11 +133,12 @@ package struct FailureText {
     switch failure.cause {
     case .require, .unlessCannotTell, .check:
       if let check = failure.check {
-        lines += CheckText(state: state, commands: commands).lines(check, failure.answer, of: failure.task)
+        lines += CheckText(state: state, commands: commands, offersLog: !isBrief)
+          .lines(check, failure.answer, of: failure.task, values: values(of: group, in: step))
       } else if let remedy = failure.remedy {
         lines += CheckText.lines(remedy: remedy)
       }
-    case .action, .unfinished: lines += action(failure)
+    case .action, .unfinished: lines += action(group)
     case .output(let name, _):
       let origin = step.outputs.first { $0.name == name }?.origin ?? step.origin
       lines.append(Detail.source.line(origin.place))
@@ -132,26 +152,44 @@ package struct FailureText {
     case .notStarted(let reason): lines += SudoAdvice.lines(for: reason)
     case .download, .group, .unreachable, .cancelled, .unanswered: break
     }
+    if !isBrief, Self.hasTrace(failure),
+      let command = commands.shell(state.runID, state.commandName(of: failure.task.id))
+    {
+      lines.append(Detail.shell.line(command))
+    }
     return lines
   }
 
-  private func action(_ failure: TaskFailure) -> [Line] {
-    let task = failure.task
+  /// The values that the failed code has got. A rollback gets those of the change that it undoes.
+  private func values(of group: [TaskFailure], in step: Step) -> KnownValues {
+    let ids: [TaskID] = group.map(\.task.id)
+    if group[0].isRollback {
+      return KnownValues(of: ids, step, in: state) { [state] in
+        state.asSeen(by: $0, in: UndoPlan(of: $0, in: state).passes.first)
+      }
+    }
+    return KnownValues(of: ids, step, in: state)
+  }
+
+  private func action(_ group: [TaskFailure]) -> [Line] {
+    let (failure, task): (TaskFailure, TaskState) = (group[0], group[0].task)
     let undone = failure.isRollback ? UndoPlan(of: task.id, in: state).passes.first?.step : nil
     let step = undone ?? failure.step
+    let known: KnownValues = values(of: group, in: step)
     var text = step.action?.line ?? ""
+    if case .run(let code)? = step.action { text = known.filled(text, of: code) } else { text = known.filled(text: text) }
     var origin = step.action?.code?.origin ?? step.origin
     if failure.isRollback, case .code(let code, _) = step.rollback {
-      (text, origin) = (code.firstLine, code.origin)
+      (text, origin) = (known.filled(code.firstLine, of: code), code.origin)
     }
     if failure.isWritten, let code = step.apply {
-      (text, origin) = (code.firstLine, code.origin)
+      (text, origin) = (known.filled(code.firstLine, of: code), code.origin)
     }
     let call = NamedCall(failure.tail)
     let typed = state.binding.command.map { _ in [Detail.ran.line(state.plan.title ?? "")] }
     let ran: [Line] = typed ?? Detail.ran.lines(call.asked ?? text, remark: origin.place)
     return ran + call.answerLines + Detail.output.lines(call.others)
-      + [Detail.log.line(commands.logs(state.runID, state.commandName(of: task.id)))]
+      + (isBrief ? [] : [Detail.log.line(commands.logs(state.runID, state.commandName(of: task.id)))])
   }
 
   private func headline(_ what: String, _ place: String, _ why: String) -> Line {

@@ -66,15 +66,20 @@ struct StillChangedText {
   /// changed files whose `apply` has not run.
   var owed: [Line] {
     let isClosed = state.closedBy != nil
-    let unfinished =
-      changed.temporary.allSatisfy(state.isUndone) ? "the rollback" : "the enclosing block"
-    let why = isClosed ? "the run was closed first" : "\(unfinished) has not finished"
-    return inOwnWords(changed.temporary, under: "Not undone yet, as \(why):")
+    return inOwnWords(
+      (changed.temporary + awaitingRollback).withoutRepeats,
+      under: isClosed ? "Not undone yet, as the run was closed first:" : "Not undone yet:")
       + list(
         changed.unapplied,
         under: "Files changed, but not applied yet"
           + (isClosed ? "; the next run of \(state.plan.name) applies them:" : ":")
       ) { $0.apply ?? $0.action?.code }
+  }
+
+  /// The changes that a failed rollback has not reached, and the one at which it has failed.
+  private var awaitingRollback: [TaskID] {
+    guard state.outcome == .rollbackFailed, state.rollbacks[Instance("")] != nil else { return [] }
+    return RollbackPreview(state).entries.filter { $0.verdict == .wouldUndo }.flatMap(\.tasks)
   }
 
   /// For a run that has succeeded: temporary changes in a block that a correction has ruled out, and file actions
@@ -87,9 +92,22 @@ struct StillChangedText {
 
   /// Each step with its title, which says what is in effect. The code of its rollback would say the opposite.
   private func inOwnWords(_ ids: [TaskID], under head: String) -> [Line] {
-    let steps = Dictionary(grouping: ids, by: \.step).sorted { $0.key < $1.key }
-    return table(
-      steps.map { ($0 + state.place($1), state.index.step($0)?.title ?? "") }, under: head)
+    if ids.isEmpty { return [] }
+    let byStep: [StepPath: [TaskID]] = Dictionary(grouping: ids, by: \.step)
+    return [Line(head)]
+      + (state.index.steps + state.removedSteps).compactMap { step in
+        byStep[step.path].map { row(step, state.inInventoryOrder($0, by: \.host)) }
+      }
+  }
+
+  /// `web-2: Take out of the balancer`
+  private func row(_ step: Step, _ ids: [TaskID]) -> Line {
+    let hosts: [String] = ids.flatMap { id in id.host.map { [$0] } ?? state.batchHosts(of: id) ?? []
+    }
+    var line: Line = Line("    ")
+    if !hosts.isEmpty { line.append(Words.list(hosts.withoutRepeats, most: 6) + ": ", .strong) }
+    line.append((step.title ?? step.path) + state.itemSuffix(ids))
+    return line
   }
 
   /// Tasks by their steps, each with its code.
@@ -100,8 +118,9 @@ struct StillChangedText {
       + steps.map { step, ids in
         var line = Line("    ")
         line.append(step + state.place(ids), .strong)
-        if let code = state.index.step(step).flatMap(code) {
-          line.append("  `\(code.firstLine)`")
+        if let declared = state.index.step(step), let code = code(declared) {
+          let known: KnownValues = KnownValues(of: ids, declared, in: state)
+          line.append("  `\(known.filled(code.firstLine, of: code))`")
         }
         return line
       }

@@ -86,6 +86,8 @@ struct LiveTree {
       if let loop {
         line.append("  \(loop.number) of \(loop.count)", .quiet)
         if loop.failures > 0 { line.append("  \(loop.failures) failed", .attention) }
+      } else if let reach = reach(of: id) {
+        line.append("  " + reach, .quiet)
       }
       if isRollingBack(id) { line.append("  rolling back", .attention) }
       return [line] + children(of: id, indent: indent + 2)
@@ -97,6 +99,21 @@ struct LiveTree {
     if own.state == .rolledBack, keepsChanges(id) { line.append(", in part", .attention) }
     if let length = own.length(now: now) { line.append(" " + DurationText.of(length), .quiet) }
     return [line]
+  }
+
+  /// `at 2 of 12 hosts`, for a `rolling` that is in no other loop.
+  private func reach(of id: Int) -> String? {
+    guard state.index[id].loop?.group != nil, state.rollbacks[Instance("")] == nil,
+      let batches = state.iterations[Instance(state.index[id].name)]
+    else { return nil }
+    let counts: [Int] = batches.map { $0.hosts?.count ?? 0 }
+    let reached: Int = counts.prefix(lastBatch(in: id)).reduce(0, +)
+    return "at \(reached) of " + Words.count(counts.reduce(0, +), "host")
+  }
+
+  private func lastBatch(in id: Int) -> Int {
+    let own: Int = picture.nodes[id].tasks.reduce(0) { max($0, $1.id.batch.first ?? 0) }
+    return state.index[id].children.reduce(own) { max($0, lastBatch(in: $1)) }
   }
 
   private func keepsChanges(_ id: Int) -> Bool {

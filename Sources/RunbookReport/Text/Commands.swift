@@ -11,12 +11,15 @@ package struct Commands: Hashable, Sendable {
   private let runFlags: String
   /// The whole path of the directory in which `reprise run NAME` looks; nil where that is not known.
   private let runbooks: String?
+  /// The reader works under their own account. A guest gets no shell on the hosts.
+  private let offersShell: Bool
 
   /// The flags are command-line words, not yet quoted.
   package init(
     stateFlags: [String] = [], hostFlags: [String] = [], runFlags: [String]? = nil,
-    runbooks: String? = nil
+    runbooks: String? = nil, offersShell: Bool = false
   ) {
+    self.offersShell = offersShell
     self.runbooks = runbooks
     self.stateFlags = stateFlags.map { " " + Self.quoted($0) }.joined()
     self.hostFlags = hostFlags.map { " " + Self.quoted($0) }.joined()
@@ -148,6 +151,11 @@ package struct Commands: Hashable, Sendable {
 
   package func logs(_ run: String, _ task: String) -> String {
     "reprise logs \(run) \(Self.quoted(task))" + stateFlags
+  }
+
+  /// Nil for a reader who may not use it.
+  func shell(_ run: String, _ task: String) -> String? {
+    offersShell ? "reprise shell \(run) \(Self.quoted(task))" + stateFlags + hostFlags : nil
   }
 
   func diff(_ run: String) -> String { "reprise diff \(run)" + stateFlags + hostFlags }

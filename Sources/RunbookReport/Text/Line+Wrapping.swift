@@ -8,9 +8,12 @@ extension Line {
 
   /// Only prose is broken, and none that quotes a command: that must stay whole to be copied.
   func wrapped(at columns: Int) -> [Line] {
+    if endsWithCommand, width > columns {
+      return withCommandBelow.flatMap { (fold == nil ? $0 : $0.foldable).wrapped(at: columns) }
+    }
     guard isProse, width > columns, !spans.contains(where: { $0.isExact || $0.text.contains("`") }),
       spans.first?.text.first != " "
-    else { return [self] }
+    else { return [folded(at: columns)] }
     var (lines, word): ([Line], Line) = ([Line()], Line())
     func placeWord() {
       let last: Int = lines.count - 1

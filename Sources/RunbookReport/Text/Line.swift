@@ -11,6 +11,9 @@ package struct Line: Codable, Hashable, Sendable, ExpressibleByStringLiteral {
   }
   package private(set) var spans: [Span] = []
   var isProse: Bool = false
+  var fold: Fold?
+  /// Its last span is a command, which a narrow terminal puts on a line of its own.
+  var endsWithCommand: Bool = false
 
   package init() {}
   package init(_ text: String, _ tone: Tone? = nil) { append(text, tone) }
@@ -92,15 +95,23 @@ extension Line {
   static let usualWidth = 80
 
   /// Appends a command to copy, or puts it on a second line if it does not fit.
-  package func ending(with command: String, onOwnLine: Bool = false) -> [Line] {
+  package func ending(with command: String, onOwnLine: Bool = false, tone: Tone? = .strong) -> [Line] {
     var line = self
     if !onOwnLine, width + Printable.width(command) < Self.usualWidth {
-      line.append(exact: command, .strong)
+      line.append(exact: command, tone)
+      line.endsWithCommand = true
       return [line]
     }
     while line.spans.last?.text.last == " " { line.spans[line.spans.count - 1].text.removeLast() }
     var below = Line()
-    below.append(exact: "  " + command, .strong)
+    below.append(exact: "  " + command, tone)
     return [line.asProse, below]
+  }
+
+  /// The two lines for a terminal that is narrower than `ending(with:)` has assumed.
+  var withCommandBelow: [Line] {
+    var lead: Line = Line()
+    lead.spans = Array(spans.dropLast())
+    return lead.ending(with: spans.last?.text ?? "", onOwnLine: true, tone: spans.last?.tone)
   }
 }
