@@ -64,6 +64,8 @@ ROUTES = {
     **{("POST", f"/api/v1/runs/RUN/{name}"): write(409) for name in DECISIONS},
     ("POST", "/run/RUN/diff"): write(200),
     ("POST", "/api/v1/runs/RUN/diff"): write(200),
+    # The writer gets as far as the check of the text.
+    **{("POST", f"{root}/RUN/notes"): write(400) for root in ("/run", "/api/v1/runs")},
     ("POST", "/api/v1/plans"): write(200),
     ("POST", "/api/v1/alertmanager?runbook=work"): write(204),
     ("POST", "/api/v1/runs"): write(201),
@@ -82,6 +84,8 @@ def roles_for(method, route):
         return {"operate", "force"}
     if name == "inputs":
         return set()
+    if name == "notes":
+        return set(ROLES) - {"view"}
     if name == "diff":
         return {"start", "approve"}
     if name not in DECISIONS or method == "GET" and route.startswith("/api/"):

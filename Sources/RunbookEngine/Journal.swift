@@ -69,6 +69,7 @@ package struct OperatorRequest: Codable, Hashable, Sendable {
     case stop
     /// Refused unless none of these hosts answers.
     case continueWithout([String])
+    case annotate(Annotation)
   }
   package var id: Int
   /// The group in whose name an answer is given, if the question does not name the person.

@@ -58,11 +58,13 @@ package struct DriveOptions: Sendable {
   package var isAttended = false
   /// This process is a standby. If it detaches or lacks something, it leaves the run to other machines.
   package var isStandby = false
-  /// Take the run over only if it still has this many events.
+  /// Take the run over only if it still has this many events, apart from later annotations.
   package var expectedEvents: Int?
   /// Asked after each answer, since another run may have started while the question was open. If the run has waited for
   /// a person, a window may also have closed.
   package var blackout: (@Sendable (RunState, _ hasWaited: Bool) async -> Blackout?)?
+  /// Asked before each step's first action.
+  package var pause: (@Sendable (Instance, RunState) async -> PauseAnswer)?
 
   package init() {}
 }

@@ -86,6 +86,11 @@ package protocol RunStore: ArchiveSource {
   /// Adds an event to a run that nobody drives, unless the run has changed since `run` was read.
   func note(_ event: Event, in run: RunSummary) async throws(JournalError)
 
+  /// Adds an annotation to a run that nobody drives.
+  ///
+  /// - Throws: `owned`, or `copied` if the run continues in another state.
+  func annotate(_ run: String, with annotation: Annotation) async throws(JournalError)
+
   /// Leaves a request for the owner of a run, which finds it with `requests()`; returns its number.
   func request(
     _ kind: OperatorRequest.Kind, of run: String, by name: String

@@ -34,7 +34,7 @@ enum Projection {
         "UPDATE summary SET title = ?, hosts = ? WHERE run = ?",
         adoption.plan.title, adoption.binding.hosts.count, run)
     case .stopRequested, .cancelRequested, .closeRequested, .locksTaken, .hostLocked, .hostUnlocked,
-      .hostLockRefused, .hostGreeted, .hostAbandoned, .runCopied, .retired, .placesResolved,
+      .hostLockRefused, .hostGreeted, .hostAbandoned, .runCopied, .retired, .placesResolved, .annotated,
       .hostLost, .hostAwaited, .hostNoLongerAwaited,
       .hostGivenUp, .scopeEntered, .scopeLeftOut, .stepLeftOut, .omitted, .stepStarted, .stepFailed,
       .groupResolved, .batchesFixed, .itemsFixed, .fileFixed, .rollbackStarted, .rollbackEnded,

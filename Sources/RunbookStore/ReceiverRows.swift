@@ -15,6 +15,11 @@ enum ReceiverRows {
     }
   }
 
+  /// Moves the receivers that are up to date past the next event, which needs no message.
+  static func pass(after event: Int, run: Int, _ db: any Database) throws {
+    try db.run("UPDATE told SET event = ? WHERE run = ? AND event = ?", event + 1, run, event)
+  }
+
   static func behind(_ db: any Database) throws -> [ReceiverPosition] {
     // A run is shelved only when its receivers are up to date.
     let loose = try Shelves(db).exist ? "AND told.run IN (SELECT run FROM summary WHERE shelf = 0)" : ""

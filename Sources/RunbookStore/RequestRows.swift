@@ -6,6 +6,9 @@ enum RequestRows {
   /// The value of `taken` for a request that no event answers: the run was not waiting for it, or the sender
   /// withdrew it.
   static let refused = 0
+  /// An annotation is stored as a denial of this step, which can't exist. An owner of an earlier release refuses
+  /// that, while an unknown kind would end it.
+  private static let annotationStep: String = "(annotation)"
 
   /// A request that an event has answered stays answered.
   static func refuse(_ id: Int, _ db: any Database) throws {
@@ -31,6 +34,9 @@ enum RequestRows {
       (word, step, comment) = ("deny", text(asked, mark: mark), said)
     case .cancelSeen(let watermark): (word, step, comment) = ("cancel", nil, String(watermark))
     case .cancel: (word, step, comment) = ("cancel", nil, nil)
+    case .annotate(let annotation):
+      let event: [UInt8] = EventCoding.encode(.annotated(annotation))
+      (word, step, comment) = ("deny", annotationStep, String(decoding: event, as: UTF8.self))
     case .stop: (word, step, comment) = ("stop", nil, nil)
     case .continueWithout(let hosts): (word, step, comment) = ("without", nil, hosts.joined(separator: " "))
     }
@@ -65,6 +71,11 @@ enum RequestRows {
       switch (try row.text(1), step) {
       case ("approve", let step?):
         kind = .approve(instance(step), comment: comment, mark: TaskName(step).host)
+      case ("deny", let step?) where step == annotationStep:
+        guard case .annotated(let annotation)? = try? EventCoding.decode(Array((comment ?? "").utf8)) else {
+          throw Damage(detail: "request \(id)")
+        }
+        kind = .annotate(annotation)
       case ("deny", let step?):
         kind = .deny(instance(step), comment: comment, mark: TaskName(step).host)
       case ("cancel", nil):

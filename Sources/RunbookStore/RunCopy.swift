@@ -35,7 +35,7 @@ extension DatabaseStore {
       }
     }
     do throws(JournalError) {
-      let last = taken?.1.facts.last { if case .backupsRemoved = $0.event { false } else { true } }
+      let last = taken?.1.facts.last { if case .backupsRemoved = $0.event { false } else { !$0.event.isAnnotation } }
       try await copyRows(run, to: target, place) { () async throws(JournalError) in
         // Hosts keep two copies of an open run apart, but have forgotten one that has ended.
         guard let last, last.event.isFinal else { return }

@@ -4,17 +4,15 @@ import RunbookEngine
 /// Reads the table `summary`. A run with neither an outcome nor a stop reason reads as interrupted.
 enum SummaryRows {
   static func newest(_ limit: Int, _ db: any Database) throws -> [RunSummary] {
-    try db.all(columns + " ORDER BY summary.run DESC LIMIT ?", limit) {
-      try summary($0)
-    }
+    try read(" ORDER BY summary.run DESC LIMIT ?", [limit], db).map(\.summary)
   }
 
   static func open(_ db: any Database) throws -> [RunSummary] {
-    try db.all(columns + " WHERE summary.outcome IS NULL ORDER BY summary.run") { try summary($0) }
+    try read(" WHERE summary.outcome IS NULL ORDER BY summary.run", [], db).map(\.summary)
   }
 
   static func one(_ run: String, _ db: any Database) throws -> RunSummary? {
-    try db.first(columns + " WHERE run.id = ?", run) { try summary($0) }
+    try read(" WHERE run.id = ?", [run], db).first?.summary
   }
 
   /// How many runs one statement reads.
@@ -29,12 +27,61 @@ enum SummaryRows {
       let length = some.count <= 8 ? 8 : page
       let marks = [String](repeating: "?", count: length).joined(separator: ", ")
       let values: [Int] = Array(some) + repeatElement(numbers[start], count: length - some.count)
-      try db.step(columns + " WHERE summary.run IN (\(marks))", values) { row in
-        found[try row.int(15)] = try summary(row)
-        return true
+      for (number, summary) in try read(" WHERE summary.run IN (\(marks))", values, db) {
+        found[number] = summary
       }
     }
     return found
+  }
+
+  private static func read(_ condition: String, _ values: [(any SQLValue)?], _ db: any Database)
+    throws -> [(number: Int, summary: RunSummary)]
+  {
+    var found: [(number: Int, summary: RunSummary)] = []
+    var annotated: [Int] = []
+    try db.step(columns + condition, values) { row in
+      let ends: [CInt] = [16, 13]
+      if ends.contains(where: { row.buffer($0).starts(with: Annotation.storedPrefix) }) {
+        annotated.append(found.count)
+      }
+      found.append((try row.int(15), try summary(row)))
+      return true
+    }
+    for index in annotated {
+      let number: Int = found[index].number
+      try lookPastAnnotations(&found[index].summary, number, db)
+    }
+    return found
+  }
+
+  private static func lookPastAnnotations(_ summary: inout RunSummary, _ run: Int, _ db: any Database)
+    throws
+  {
+    let last: [(sequence: Int, body: [UInt8])] = try db.all(
+      """
+      SELECT sequence, body FROM event WHERE run = ? AND \(beginning(of: "body")) <> ?
+      ORDER BY sequence DESC LIMIT 2
+      """, run, Annotation.storedPrefix
+    ) { (try $0.count(0), $0.bytes(1)) }
+    summary.trailingAnnotations = summary.eventCount - (last.first?.sequence ?? 0)
+    if summary.ended != nil { take(last.map(\.body), into: &summary) }
+  }
+
+  private static func beginning(of body: String) -> String {
+    "substr(\(body), 1, \(Annotation.storedPrefix.count))"
+  }
+
+  /// Apart from annotations, only `backupsRemoved` and a last `runCopied` may follow the run's `runEnded`.
+  ///
+  /// - Parameter last: the last two events of a run that has ended, newest first.
+  private static func take(_ last: [[UInt8]], into summary: inout RunSummary) {
+    for body in last {
+      let event = try? EventCoding.decode(body)
+      if case .runEnded(_, let hosts)? = event { summary.without = hosts }
+      if case .backupsRemoved(_, let hosts)? = event { summary.without = hosts }
+      guard case .runCopied(let place)? = event else { break }
+      summary.copiedTo = summary.copiedTo ?? place
+    }
   }
 
   private static let columns = """
@@ -42,7 +89,8 @@ enum SummaryRows {
       summary.hosts, summary.started, summary.ended, summary.outcome, summary.stopped,
       head.events, event.time,
       CASE WHEN summary.outcome IS NOT NULL THEN event.body END,
-      CASE WHEN summary.outcome IS NOT NULL THEN earlier.body END, run.description, summary.run
+      CASE WHEN summary.outcome IS NOT NULL THEN earlier.body END, run.description, summary.run,
+      \(beginning(of: "event.body"))
     FROM summary
     JOIN run ON run.number = summary.run
     JOIN head ON head.run = summary.run
@@ -70,14 +118,8 @@ enum SummaryRows {
     if case .runStarted(let run)? = try? EventCoding.decode(buffer: row.buffer(14)) {
       (summary.listedName, summary.environment, summary.notStarted) = (run.listedName, run.environment, run.notStarted)
     }
-    // Only `backupsRemoved` and a last `runCopied` may follow the run's `runEnded`.
-    for column: CInt in [12, 13] where !row.isNull(column) {
-      let event = try? EventCoding.decode(row.bytes(column))
-      if case .runEnded(_, let hosts)? = event { summary.without = hosts }
-      if case .backupsRemoved(_, let hosts)? = event { summary.without = hosts }
-      guard case .runCopied(let place)? = event else { break }
-      summary.copiedTo = summary.copiedTo ?? place
-    }
+    let last: [CInt] = [12, 13]
+    take(last.filter { !row.isNull($0) }.map(row.bytes), into: &summary)
     return summary
   }
 

@@ -16,9 +16,11 @@ package struct ChildProcess: Sendable {
   ///
   /// All other descriptors are closed, including those we inherited without close-on-exec. Otherwise an
   /// action that outlives us would keep our parent's files, locks and pipes open.
+  ///
+  /// - Parameter sharesTerminal: the child stays in our session, and so can use our terminal.
   package static func spawn(
     _ program: String, _ arguments: [String], input: Int32?, output: Int32, errors: Int32,
-    environment: [String: String] = [:], hiding: Set<String> = []
+    environment: [String: String] = [:], hiding: Set<String> = [], sharesTerminal: Bool = false
   ) -> Result<ChildProcess, Failure> {
     var actions = posix_spawn_file_actions_t()
     posix_spawn_file_actions_init(&actions)
@@ -43,7 +45,7 @@ package struct ChildProcess: Sendable {
     posix_spawnattr_setsigdefault(&attributes, &all)
     let newSession: Int32 = 0x80  // POSIX_SPAWN_SETSID, hidden behind _GNU_SOURCE
     posix_spawnattr_setflags(
-      &attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | newSession))
+      &attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | (sharesTerminal ? 0 : newSession)))
 
     var words: [UnsafeMutablePointer<CChar>?] = ([program] + arguments).map { strdup($0) }
     defer { for word in words { free(word) } }

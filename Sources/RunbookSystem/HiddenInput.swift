@@ -13,19 +13,24 @@ package enum HiddenInput {
   }
 
   /// Nil after Ctrl-C or Ctrl-D, or once `isCancelled`.
-  package static func line(after prompt: String, isCancelled: () -> Bool = { false }) -> [UInt8]? {
+  package static func line(
+    after prompt: String, isEchoed: Bool = false, isCancelled: () -> Bool = { false }
+  ) -> [UInt8]? {
     terminal.withLock { _ in
       var before = termios()
       guard tcgetattr(0, &before) == 0 else { return nil }
       var quiet = before
       // Ctrl-C ends the line instead of this process, which would leave a terminal without echo.
-      quiet.c_lflag &= ~tcflag_t(ECHO | ECHONL | ISIG)
+      quiet.c_lflag &= ~tcflag_t(isEchoed ? ISIG : ECHO | ECHONL | ISIG)
       withUnsafeMutableBytes(of: &quiet.c_cc) { $0[Int(VEOL)] = interrupt }
       tcsetattr(0, TCSAFLUSH, &quiet)
       defer { tcsetattr(0, TCSAFLUSH, &before) }
       Output.error.write(prompt)
-      defer { Output.error.write("\n") }
-      rows.add(1 + (prompt.count - 1) / Terminal.size(.error).width, ordering: .relaxed)
+      var hasNewline: Bool = false
+      defer { if !hasNewline { Output.error.write("\n") } }
+      for line in prompt.split(separator: "\n", omittingEmptySubsequences: false) {
+        rows.add(1 + max(0, line.count - 1) / Terminal.size(.error).width, ordering: .relaxed)
+      }
       while !Deadline(after: .milliseconds(100)).wait(for: POLLIN, on: 0) {
         if isCancelled() { return nil }
       }
@@ -33,6 +38,7 @@ package enum HiddenInput {
       var buffer = [UInt8](repeating: 0, count: 8192)
       let count = read(0, &buffer, buffer.count)
       guard count > 0, !buffer[..<count].contains(interrupt) else { return nil }
+      hasNewline = isEchoed && buffer[count - 1] == 10
       return Array(buffer[..<count].prefix { $0 != 10 })
     }
   }

@@ -48,6 +48,7 @@ package struct WebApplication: Sendable {
     StartAPI(runs: runs, launcher: launcher).register(on: api)
     RunAPI(runs: runs, location: location).register(on: api, run: apiRun)
     DecisionAPI(runs: runs, control: control).register(on: apiRun)
+    NoteRoutes(runs: runs).register(on: run, api: apiRun)
     routes.fill(from: router)
     responder = SubPathResponder(root: publicURL?.path ?? "", next: router.buildResponder())
   }

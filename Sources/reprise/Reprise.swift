@@ -29,14 +29,14 @@ struct Reprise: ParsableCommand {
       "Run and recover",
       [
         RunCommand.self, ExecCommand.self, ResumeCommand.self, RollbackCommand.self, ApproveCommand.self,
-        StopCommand.self, CancelCommand.self, CloseCommand.self, UnlockCommand.self,
+        StopCommand.self, CancelCommand.self, CloseCommand.self, UnlockCommand.self, ShellCommand.self,
       ]
     ),
     (
       "See what happened",
       [
         RunsCommand.self, ShowCommand.self, HistoryCommand.self, LogsCommand.self,
-        ReportCommand.self,
+        ReportCommand.self, NoteCommand.self,
       ]
     ),
     (

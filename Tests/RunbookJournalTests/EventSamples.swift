@@ -86,6 +86,7 @@ enum EventSamples {
     case .waitEnded: "waitEnded"
     case .approvalLapsed: "approvalLapsed"
     case .adopted: "adopted"
+    case .annotated: "annotated"
     case .locksTaken: "locksTaken"
     case .hostLocked: "hostLocked"
     case .hostUnlocked: "hostUnlocked"
@@ -94,7 +95,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 78
+  static let caseCount = 79
 
   private static let runs: [Event] =
     [
@@ -260,6 +261,10 @@ enum EventSamples {
     .filesRead(["/srv/a": "00ff", "/srv/b/": ""], .approval), .filesRead([:], .upload),
     .questionAsked(task, until: Timestamp(milliseconds: 1_700_000_000_000)),
     .refreshed(task, values: ["state": .string("paused"), "lag": .int(3)]),
+    .annotated(Annotation(.note("« disk » \"full\""), by: "ada", at: Timestamp(milliseconds: 1_700_000_000_000))),
+    .annotated(Annotation(.shellOpened(task, command: "`true`", check: "check 1"), by: "ada", at: Timestamp(milliseconds: 1))),
+    .annotated(Annotation(.shellOpened(local, command: nil, check: nil), by: "ada", at: Timestamp(milliseconds: 2))),
+    .annotated(Annotation(.shellClosed(task, command: "false", status: 3), by: "ada", at: Timestamp(milliseconds: 3))),
     .rollbackHalted(instance, at: "upgrade"), .scopeReopened(instance),
     .noReturnOverridden(by: "root"), .noReturnOverridden(by: "root", file: "/var/tmp/undo"),
     .adopted(

@@ -325,6 +325,25 @@ paths:
         "200": {$ref: "#/components/responses/Verdicts"}
         4XX: *error
         5XX: *error
+  /runs/{run}/notes:
+    parameters: *run
+    post:
+      operationId: addNote
+      summary: Add a note to a run in any state; its revision stays the same
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [text]
+              additionalProperties: false
+              properties:
+                text: {type: string, minLength: 1, maxLength: 1000, description: Must not be blank; is kept as one line}
+      responses:
+        "200": {$ref: "#/components/responses/Run"}
+        4XX: *error
+        5XX: *error
   /runs/{run}/answer:
     parameters: *run
     post:
@@ -545,6 +564,7 @@ components:
               environment: {$ref: "#/components/schemas/Environment"}
               secrets: {$ref: "#/components/schemas/Secrets"}
               digest: {$ref: "#/components/schemas/Digest"}
+              reason: {type: string, maxLength: 1000, description: Why the run is started}
     Seen:
       required: true
       content:
@@ -720,6 +740,16 @@ components:
             warning: {type: string, description: "For a new run: what the one before has left half done"}
             commit: {type: string, description: The git commit of the runbook in effect}
             modified: {type: boolean, description: Its files differ from that commit}
+            startReason: {type: string, description: Why it was started}
+            notes:
+              type: array
+              items:
+                type: object
+                required: [time, by, text]
+                properties:
+                  time: {type: string, format: date-time}
+                  by: {type: string}
+                  text: {type: string}
             questions:
               type: array
               items:

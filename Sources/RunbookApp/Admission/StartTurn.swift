@@ -57,6 +57,6 @@ import RunbookSystem
   private static func eventCount(of run: String, in store: any RunStore)
     async throws(JournalError) -> Int
   {
-    try await store.summary(ifAny: run)?.eventCount ?? 0
+    try await store.summary(ifAny: run)?.position ?? 0
   }
 }

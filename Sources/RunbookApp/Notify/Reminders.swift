@@ -37,7 +37,7 @@ import RunbookSystem
     let period =
       ServiceConfiguration.current?.content.environment(named: run.environment)?.remindAfter
       ?? usual
-    let (now, owner) = (SystemClock.wall, "\(run.id) \(run.owner?.process ?? -run.eventCount)")
+    let (now, owner) = (SystemClock.wall, "\(run.id) \(run.owner?.process ?? -run.position)")
     guard let patience = period.milliseconds, now >= run.started + patience,
       now < run.lastEvent + (patience + Self.most * Self.day),
       !silent.contains(owner)

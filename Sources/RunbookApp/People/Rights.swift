@@ -23,6 +23,9 @@ package enum Role: String, CaseIterable, Sendable {
     }
   }
 
+  /// Whoever may do more with a run than look at it may add a note.
+  package static func allowsNotes(_ roles: Set<Role>) -> Bool { !roles.isSubset(of: [.view]) }
+
   /// What a guest without it is told.
   package var lack: String { "That needs the role `\(rawValue)`, which you don't have here." }
 }

@@ -51,6 +51,7 @@ package struct OwnerRequest {
     let state = try await store.state(of: run)
     if state.outcome != nil || state.owner.epoch != epoch ?? state.owner.epoch { return false }
     switch kind {
+    case .annotate: return true
     case .stop: return state.owner.stopReason == nil
     case .continueWithout(let hosts): return state.mayContinue(without: hosts)
     case .cancel: return state.cancelledBy == nil

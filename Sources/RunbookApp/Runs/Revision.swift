@@ -6,7 +6,7 @@ import RunbookReport
 /// Its text is the `base` followed by details, such as `2.4711-a12-q89abcdef`. A decision compares the base
 /// and only those details that concern it: one revision can answer two parallel questions.
 package struct Revision: Hashable, Sendable, CustomStringConvertible {
-  /// `EPOCH.PROCESS` while a process owns the run, and otherwise the number of events.
+  /// `EPOCH.PROCESS` while a process owns the run, and otherwise its `position`.
   let base: String
   /// `RunState.watermark` of a run with an owner.
   private(set) var watermark: Int?
@@ -17,7 +17,7 @@ package struct Revision: Hashable, Sendable, CustomStringConvertible {
 
   package init(_ run: RunSummary, _ state: RunState) {
     guard let owner = run.owner else {
-      base = "\(run.eventCount)"
+      base = "\(run.position)"
       isOverridden = state.fileOverride != nil
       return
     }

@@ -209,8 +209,13 @@ import RunbookSystem
   ///
   /// - Parameter previewed: the only runbook, inputs and hosts that may start; nil accepts any.
   package func start(
-    _ request: Request, previewed: PreviewDigest?, as person: String, idempotencyKey: [String]
+    _ request: Request, previewed: PreviewDigest?, reason: String? = nil, as person: String,
+    idempotencyKey: [String]
   ) async throws -> (run: String, isNew: Bool) {
+    let remark: Remark? = reason.flatMap(Remark.init)
+    if remark == nil, reason?.allSatisfy(\.isWhitespace) == false {
+      throw Refusal(kind: .invalid, reason: "A reason must have \(Remark.rule).")
+    }
     let key = StartKey(key: [person] + idempotencyKey, request: request.words)
     func started() async throws -> String? {
       guard let run = try await key.run(in: store) else { return nil }
@@ -226,9 +231,10 @@ import RunbookSystem
     }
     // With a shared database, leave the run to a standby. A typed secret could reach that only by being stored.
     let mode = location.isDatabase && request.secrets.isEmpty ? "--queue" : "--wait-for-answers"
+    let why: [String] = remark.map { ["--reason=" + $0.text] } ?? []
     let command =
       ["run", mode, "--start-key", key.description] + arguments(request)
-      + (previewed.map { ["--previewed=\($0)"] } ?? [])
+      + (previewed.map { ["--previewed=\($0)"] } ?? []) + why
     return try await launch(
       command, as: person, for: request.guest, secrets: request.secrets, misuse: request.misuse
     ) {
@@ -262,7 +268,9 @@ import RunbookSystem
       arguments + [run.id, "--wait-for-answers", "--expected-events=\(run.eventCount)"] + hostFlags
     _ = try await launch(command, as: person, for: guest, secrets: secrets, misuse: .failed) {
       program in
-      let next = try await store.facts(of: run.id, after: run.eventCount, limit: 1).first
+      let next = try await store.facts(of: run.id, after: run.eventCount, limit: 32).first {
+        !$0.fact.event.isAnnotation
+      }
       guard case .ownerTook(_, let process, _, _, _)? = next?.fact.event else { return nil }
       guard process == program.process else { throw RunControl.Refusal.stale }
       return run.id

@@ -39,7 +39,7 @@ package struct RunSession {
     inventory: String? = nil, limit: [String] = [], connection: [String] = [],
     place: String? = nil, isQueued: Bool = false, listedName: String? = nil, key: StartKey? = nil,
     overrides: Set<Safeguard> = [], previewed: [String: String] = [:], environment: Environment? = nil,
-    admission: Admission? = nil, provenance: Provenance? = nil, options: DriveOptions
+    admission: Admission? = nil, provenance: Provenance? = nil, reason: Remark? = nil, options: DriveOptions
   ) async throws(JournalError) -> RunSession {
     let id = if let key { try await key.newRunID(in: store) } else { try await store.unusedRunID() }
     var description = RunDescription(
@@ -52,6 +52,7 @@ package struct RunSession {
       startKey: key?.description)
     (description.environment, description.configuration) = (environment?.name, environment?.file ?? admission?.file)
     (description.provenance, description.tag) = (provenance, RunID.newTag())
+    description.reason = reason?.text
     var opening = RunOpening(
       beginning: description, plan: plan, binding: binding, isQueued: isQueued,
       overrides: overrides, previewed: previewed, by: opener(1, after: nil))
@@ -174,7 +175,9 @@ package struct RunSession {
     _ open: (RunState, RunOpening.Opener) throws(Problem) -> RunOpening
   ) async throws(JournalError) -> Result<RunSession, Problem> {
     let (journal, stored) = try await store.takeOver(run: run)
-    if let expected = options.expectedEvents, stored.facts.count != expected {
+    if let expected = options.expectedEvents,
+      stored.facts.count < expected || !stored.facts.dropFirst(max(0, expected)).allSatisfy(\.event.isAnnotation)
+    {
       await journal.release()
       throw .superseded(run: run, epoch: stored.epoch)
     }

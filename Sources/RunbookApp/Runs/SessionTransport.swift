@@ -39,7 +39,7 @@ package struct SessionTransport: Transport {
 
   /// Our own variables to hide from local steps: the operator's credentials, a state with a password, and the tag of
   /// a run whose step has started this process.
-  private static var ownSecrets: [String] {
+  static var ownSecrets: [String] {
     let state = Terminal.environment(StateLocation.stateVariable) ?? ""
     return [Person.variable, SudoLogin.variable, "reprise_tag"]
       + (StateLocation.shown(state) == state ? [] : [StateLocation.stateVariable])

@@ -13,7 +13,7 @@ import Synchronization
   private struct Work {
     var process: ChildProcess
     var reservation: Reservation
-    var eventCount: Int
+    var position: Int
   }
 
   package let store: any RunStore
@@ -107,10 +107,10 @@ import Synchronization
       guard let now = try? await store.summary(of: id) else { continue }
       say("run \(id) of \(now.identity): " + now.word)
       // Its next question has been answered already.
-      if now.state == .stopped(.answered), now.eventCount > work.eventCount { continue }
+      if now.state == .stopped(.answered), now.position > work.position { continue }
       // Retry sooner if a lock was held, since it may be released any moment.
       let pause = status == ExitStatus.locked.rawValue ? 5_000 : 60_000
-      refused[id] = (now.eventCount, clock.now() + pause)
+      refused[id] = (now.position, clock.now() + pause)
     }
   }
 
@@ -131,18 +131,18 @@ import Synchronization
   }
 
   private func takeUp(_ run: RunSummary) async throws {
-    if let refused = refused[run.id], refused.events == run.eventCount, clock.now() < refused.until
+    if let refused = refused[run.id], refused.events == run.position, clock.now() < refused.until
     {
       return
     }
     guard try await isForUs(run) else { return }
     if try await store.detailed(run).needsNewerVersion {
-      refused[run.id] = (run.eventCount, clock.now() + Self.memory)
+      refused[run.id] = (run.position, clock.now() + Self.memory)
       return say("run \(run.id) of \(run.identity): left alone, because a newer reprise has written it")
     }
     guard let reservation = try await store.reserve(run.id) else { return }
     // Since the list was read, another standby may have resumed the run and left it for a person.
-    guard try await store.summary(of: run.id).eventCount == run.eventCount else {
+    guard try await store.summary(of: run.id).position == run.position else {
       return reservation.giveUp()
     }
     start(run, reservation)
@@ -161,7 +161,7 @@ import Synchronization
       if try await hasGivenUp(run.id, isRecentStop: isRecentStop) {
         // Cache the decision, instead of rereading the same events every round.
         refused[run.id] = (
-          run.eventCount, isRecentStop ? run.lastEvent + 300_000 : clock.now() + Self.memory
+          run.position, isRecentStop ? run.lastEvent + 300_000 : clock.now() + Self.memory
         )
         return false
       }
@@ -197,10 +197,10 @@ import Synchronization
     switch started {
     case .success(let process):
       say("run \(run.id) of \(run.identity): picked up (\(run.word))")
-      atWork[run.id] = Work(process: process, reservation: reservation, eventCount: run.eventCount)
+      atWork[run.id] = Work(process: process, reservation: reservation, position: run.position)
     case .failure(.system(let code)):
       reservation.giveUp()
-      refused[run.id] = (run.eventCount, clock.now() + 60_000)
+      refused[run.id] = (run.position, clock.now() + 60_000)
       Output.error.write("run \(run.id) can't continue: \(String(cString: strerror(code)))\n")
     }
   }

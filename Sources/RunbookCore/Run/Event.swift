@@ -162,6 +162,8 @@ package enum Event: Hashable, Sendable {
   case noReturnOverridden(by: String, file: String? = nil)
   /// From here on the run follows an edited runbook.
   indirect case adopted(Adoption)
+  /// It may follow any event but the mark of a copy, also `runEnded`.
+  indirect case annotated(Annotation)
 }
 
 /// The run's identity and settings, recorded in its first event.
@@ -204,6 +206,8 @@ package struct RunDescription: Codable, Hashable, Sendable {
   package var resolvedOn: String?
   /// Set if this is only the record of a start that did not happen.
   package var notStarted: NotStarted?
+  /// Why it was started, in the starter's words.
+  package var reason: String?
 
   package init(
     id: String, runbook: String, title: String?, operator: String, machine: String,

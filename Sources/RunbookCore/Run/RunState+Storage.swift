@@ -11,6 +11,7 @@ extension RunState {
     var originalNames: [StepPath: StepPath] = [:]
 
     var description: RunDescription?
+    var notes: [Annotation] = []
     var owner: Owner = .init()
     var timeline: Timeline = .init()
     var lifecycle: Lifecycle = .init()

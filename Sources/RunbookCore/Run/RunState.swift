@@ -35,6 +35,9 @@ package struct RunState: Sendable {
     let adjustments = fact.adjustments ?? oldAdjustments(for: fact.event)
     parts.timeline.apply(fact, isBusy: !parts.attemptLedger.inFlight.isEmpty)
     switch fact.event {
+    case .annotated(let annotation):
+      if annotation.note != nil { parts.notes.append(annotation) }
+      return
     case .runStarted(let description):
       parts.description = description
     case .ownerTook(let epoch, let process, let name, let only, _):
@@ -591,6 +594,7 @@ extension RunState: Packable {
     packer.copy(&parts.removedSteps)
     packer.copy(&parts.originalNames)
     packer.copy(&parts.description)
+    packer.copy(&parts.notes)
     packer.copy(&parts.owner)
     packer.copy(&parts.timeline)
     packer.copy(&parts.lifecycle)
@@ -613,6 +617,7 @@ extension RunState {
   package var index: PlanIndex { _read { yield storage.parts.index } }
   var hostIndex: HostIndex { _read { yield storage.parts.hostIndex } }
   package var description: RunDescription? { _read { yield storage.parts.description } }
+  package var notes: [Annotation] { storage.parts.notes }
   package var owner: Owner { _read { yield storage.parts.owner } }
   var cache: ScheduleCache {
     _read { yield storage.parts.cache }

@@ -28,6 +28,10 @@ package struct RunSummary: Hashable, Sendable {
   /// Hosts of the inventory that it was bound to.
   package var hostCount: Int
   package var eventCount: Int
+  /// How many of those are annotations that no other event follows.
+  package var trailingAnnotations: Int = 0
+  /// The number of the last event that has changed the run.
+  package var position: Int { eventCount - trailingAnnotations }
   /// The process that owns it now.
   package var owner: RunOwner?
   /// The run has an owner and waits for a person's answer.

@@ -22,7 +22,7 @@ enum AttemptStarter {
     switch purpose {
     case .forward:
       if let progress = remakeTemporaryChanges(around: id, &pass) { return progress }
-      if readsEarlierOutputs(id, &pass) { return .active }
+      if readsEarlierOutputs(id, &pass) || pass.holdsChange(of: id) { return .active }
     case .rollback:
       if let progress = pass.settle(pass.values(of: id).forRollback, of: id, .rollback) {
         return progress

@@ -40,6 +40,8 @@ package struct Decisions: Sendable {
   /// must stop, if waiting will not lift the bar.
   package var isBarred = false
   package var barrier: StopReason?
+  /// A step that would start an action now, if it were among the allowed ones.
+  package var heldChange: Instance?
 
   package static let nothing = Decisions(facts: [], effects: [], stop: nil)
 }

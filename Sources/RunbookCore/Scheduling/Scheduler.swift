@@ -8,8 +8,10 @@ package enum Scheduler {
   /// - Parameters:
   ///   - waits: false for a forecast, which takes the first answer of every check.
   ///   - isPausing: the owner is leaving, since nobody is there to answer a question. Nothing more starts.
+  ///   - allowedChanges: only these steps may start an action; nil allows all.
   package static func advance(
-    _ state: inout RunState, at now: Timestamp, waits: Bool = true, isPausing: Bool = false
+    _ state: inout RunState, at now: Timestamp, waits: Bool = true, isPausing: Bool = false,
+    allowedChanges: Set<Instance>? = nil
   ) -> Decisions {
     guard state.outcome == nil, state.description != nil else {
       return .nothing
@@ -17,6 +19,7 @@ package enum Scheduler {
     // Moved, not copied: with a second reference the first event of a turn would copy every task.
     var pass = SchedulingPass(state: consume state, now: now)
     (pass.waits, pass.isPausing) = (waits, isPausing)
+    pass.allowedChanges = allowedChanges
     // Each pass either records something or is the last; every event closes something that was
     // open, so the passes are bounded by what the plan holds.
     repeat {
@@ -128,6 +131,7 @@ package enum Scheduler {
     var decisions = Decisions(facts: pass.facts, effects: [], isBarred: pass.gate.isBarred)
     guard pass.state.outcome == nil else { return decisions }
     decisions.effects = pass.effects
+    decisions.heldChange = pass.heldChange
     decisions.barrier = pass.gate.barrier(in: pass.state)
     decisions.stop = stopReason(pass.state, pass.effects, barrier: decisions.barrier)
     return decisions

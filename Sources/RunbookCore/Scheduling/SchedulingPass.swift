@@ -22,6 +22,8 @@ struct SchedulingPass {
   /// Whether `within`, `for` and `retry` apply.
   var waits: Bool = true
   var isPausing: Bool = false
+  var allowedChanges: Set<Instance>?
+  private(set) var heldChange: Instance?
   var gate: StartGate = .init()
   /// The events of this pass and of the earlier passes of the turn.
   private(set) var facts: [Fact] = []
@@ -41,6 +43,7 @@ struct SchedulingPass {
   mutating func restart() {
     effects = []
     reopened = []
+    heldChange = nil
     isAskingAgain = false
     reloader = SecretReloader()
   }
@@ -58,6 +61,17 @@ struct SchedulingPass {
   mutating func endsTurnEarly() -> Bool {
     guard waits, facts.count >= Self.mostFacts else { return false }
     request(.wake(now))
+    return true
+  }
+
+  /// Whether the task's action has to wait until a person allows it. A rollback never does, nor what it makes again.
+  mutating func holdsChange(of id: TaskID) -> Bool {
+    guard allowedChanges?.contains(id.instance) == false, !state.reinstated.contains(id),
+      state.index.step(id.step)?.changesHost == true
+    else { return false }
+    heldChange = heldChange ?? id.instance
+    // Without an effect, the run would count as stopped.
+    request(.wake(now + 60_000))
     return true
   }
 

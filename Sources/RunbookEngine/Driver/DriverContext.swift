@@ -8,6 +8,7 @@ final class DriverContext: Sendable {
     case report(host: Target, link: Int, HostReport)
     case command(OperatorCommand)
     case requests([OperatorRequest])
+    case paused(Instance, PauseAnswer)
     case printed(key: AttemptKey, [UInt8])
     case stamped(key: AttemptKey, FileStamp)
     case hashed(path: String, Result<UploadSource, LocalFileProblem>)

@@ -8,6 +8,8 @@ final class OperatorInbox {
   private var hasWaitedForPerson: Bool = false
   /// Operator requests to refuse, because the run is not waiting for them.
   private var refusedRequests: [Int] = []
+  /// A poll may find a request again before its event is committed.
+  private var annotatedRequests: Set<Int> = []
   private var presets: [PresetAnswer]
   /// The run has not waited for these answers.
   private var answeredFromOptions: Set<TaskID> = []
@@ -75,6 +77,10 @@ final class OperatorInbox {
       if run.state.isChanging(after: watermark) { return refusedRequests.append(request.id) }
       handle(.cancel(by: request.by), request: request.id)
     case .continueWithout(let names): leaveBehind(names, request)
+    case .annotate(let annotation):
+      guard run.state.outcome == nil, run.end == nil, annotatedRequests.insert(request.id).inserted
+      else { return }
+      run.record(annotation, request: request.id)
     case .stop:
       guard run.state.outcome == nil, run.end == nil else { return }
       run.record(.stopRequested(by: request.by), request: request.id)

@@ -20,6 +20,7 @@ package actor RunDriver {
   private let attempts: AttemptTracker
   private let inbox: OperatorInbox
   private let reports: ReportWriter
+  private let pause: ChangePause
   private let commands: AsyncStream<OperatorCommand>
   private var watch: HostWatch
   private var timer: DriverTimer
@@ -39,6 +40,7 @@ package actor RunDriver {
       journal: journal, transport: transport, clock: clock, files: files, options: options,
       observe: observe)
     timer = DriverTimer(context)
+    pause = ChangePause(context)
     run = RunRecorder(opening, context)
     let vault = known ?? SecretVault(opening.state.plan.secrets, reader: secrets)
     self.secrets = SecretKeeper(context, run, vault: vault)
@@ -104,7 +106,7 @@ package actor RunDriver {
       checkDeadlines(&group)
       return nil
     }
-    let decisions = run.advance()
+    let decisions = run.advance(allowing: pause.allowed)
     attempts.isBarred = decisions.isBarred
     // Attempts started in this turn can't be on a host yet, so they are sent without a status request.
     var fresh: Set<AttemptKey> = []
@@ -125,6 +127,7 @@ package actor RunDriver {
     if let end = run.end { return end }
     if let outcome = run.state.outcome { return await finish(outcome, last) }
     act(on: decisions.effects, fresh: fresh, &group)
+    if let step = decisions.heldChange { pause.ask(about: step, in: run.state, &group) }
     pacer.turned(effects: decisions.effects.count, at: context.clock.now())
     checkDeadlines(&group)
     await run.shareState()
@@ -153,6 +156,7 @@ package actor RunDriver {
     case .timer(let deadline): timer.fired(for: deadline)
     case .command(let command): inbox.handle(command, request: nil)
     case .requests(let requests): for request in requests { inbox.handle(request) }
+    case .paused(let step, let answer): pause.take(answer, about: step)
     case .connected(let host, let link, let facts, let number):
       hosts.connected(host, link, facts, number: number)
     case .notConnected(let host, let error): hosts.notConnected(host, error)

@@ -30,10 +30,17 @@ final class RunRecorder {
     entries.append(JournalEntry(fact, output: output, request: request))
   }
 
+  func record(_ annotation: Annotation, request: Int) {
+    let fact = Fact(time: state.lastEventAt ?? annotation.time, event: .annotated(annotation))
+    state.apply(fact)
+    entries.append(JournalEntry(fact, request: request))
+  }
+
   /// Records whatever follows from the state now. Schedules nothing once the driver is stopping.
-  func advance() -> Decisions {
+  func advance(allowing changes: Set<Instance>?) -> Decisions {
     guard end == nil else { return .nothing }
-    let decisions = Scheduler.advance(&state, at: context.clock.now(), isPausing: isPausing)
+    let decisions = Scheduler.advance(
+      &state, at: context.clock.now(), isPausing: isPausing, allowedChanges: changes)
     for fact in decisions.facts { entries.append(JournalEntry(fact)) }
     return decisions
   }

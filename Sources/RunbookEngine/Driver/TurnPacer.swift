@@ -36,7 +36,7 @@ extension DriverContext.Input {
       .brought,
       .downloaded, .timer(_?):
       true
-    case .command, .requests, .journalFailed, .timer(nil): false
+    case .command, .requests, .paused, .journalFailed, .timer(nil): false
     }
   }
 }

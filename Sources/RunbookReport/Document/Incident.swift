@@ -25,6 +25,8 @@ struct Incident {
       .doubtRaised, .hostGivenUp, .hostAbandoned, .adopted, .rewindStarted, .rollbackStarted,
       .denied, .ownerLeft(.drifted), .cancelRequested:
       true
+    case .annotated: true
+    case .runStarted(let run): run.reason != nil
     default: false
     }
   }

@@ -368,6 +368,10 @@ package struct PlainLog: Sendable {
       line.append("  \(id.step)\(self.state.place([id])): action taken as done by \(by); only its checks run")
     case .noReturnOverridden(let by, let file):
       line.append("point of no return overridden by \(by)" + (file.map { " (\($0))" } ?? ""))
+    case .annotated(let annotation):
+      guard let note = annotation.note else { return nil }
+      line.append("note by \(annotation.by): \(note)")
+      return stamped(line, annotation.time)
     case .originalKept(_, let by): line.append("\(by) lets the run go on with the original, despite an edit")
     case .stepsWaived(let steps, let by): line.append("\(by) lets the run go on without \(Words.list(steps, most: 12))")
     case .overridden(let safeguard, let by): line.append("\(safeguard.rawValue) overridden by \(by)")

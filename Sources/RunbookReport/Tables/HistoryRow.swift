@@ -123,6 +123,15 @@ package struct HistoryRows {
       add(
         time, .event, run.notStarted.map(words.status(of:)) ?? words("run started", "début de l'exécution") + only(run.limit),
         by: "\(run.operator)@\(run.machine)")
+      rows[rows.count - 1].comment = run.reason
+    case .annotated(let annotation):
+      let (deed, comment) = annotation.text(words)
+      if let id = annotation.task {
+        decide(id, annotation.time, .decision, deed, by: annotation.by, comment)
+      } else {
+        add(annotation.time, .decision, deed, by: annotation.by)
+        rows[rows.count - 1].comment = comment
+      }
     case .ownerTook(let epoch, let process, let name, let only, _):
       isDriven = true
       guard epoch > 1 else { break }

@@ -10,6 +10,7 @@ extension RunDescription {
       startsInDirectory: json("startsInDirectory") ?? false, limit: json("limit") ?? [],
       place: json("place"), listedName: json("listedName"), startKey: json("startKey"))
     tag = try json("tag")
+    reason = try json("startReason")
     environment = try json("environment")
     configuration = try json("configuration")
     provenance = try Provenance(json)
@@ -45,6 +46,7 @@ extension JSONWriter {
       ("notStarted", run.notStarted?.kind.rawValue), ("reason", run.notStarted?.reason),
       ("through", run.notStarted?.through?.milliseconds),
       ("planned", run.notStarted?.isPlanned == true ? true : nil))
+    fields(("startReason", run.reason))
     fields(of: run.provenance)
   }
 

@@ -197,6 +197,7 @@ extension Event {
       self = try .filesRead(Dictionary(zip(paths, checksums)) { $1 }, json("for"))
     case "waitEnded": self = .waitEnded
     case "approvalLapsed": self = try .approvalLapsed(json("task"))
+    case "annotated": self = try .annotated(Annotation(json))
     default: self = try OldEvents.event(name, json)
     }
   }
@@ -360,6 +361,9 @@ extension JSONWriter {
     case .filesRead(let checksums, let reading):
       let pairs = checksums.sorted { $0.key < $1.key }
       fields(("event", "filesRead"), ("for", reading), ("paths", pairs.map(\.key)), ("checksums", pairs.map(\.value)))
+    case .annotated(let annotation):
+      fields(("event", "annotated"))
+      fields(of: annotation)
     case .waitEnded: fields(("event", "waitEnded"))
     case .approvalLapsed(let task): fields(("event", "approvalLapsed"), ("task", task))
     case .adopted(let adoption):
@@ -378,7 +382,8 @@ extension EventCoding {
     json.object {
       // `runStarted` already has a `run` field.
       if case .runStarted = fact.event {} else { $0.fields(("run", run)) }
-      $0.fields(("sequence", sequence), ("time", fact.time.rfc3339))
+      let time: Timestamp = if case .annotated(let annotation) = fact.event { annotation.time } else { fact.time }
+      $0.fields(("sequence", sequence), ("time", time.rfc3339))
       switch fact.event {
       case .adopted(let adoption): $0.fields(of: Event.adopted(adoption.withoutConfiguration))
       case .rewindStarted(var rewind):

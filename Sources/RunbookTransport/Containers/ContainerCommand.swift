@@ -85,13 +85,14 @@ package struct ContainerCommand {
   ///
   /// The client gets the settings that the run began with. If those are gone, as on another machine, the present ones
   /// will do. Either way it must first name the run's endpoint.
-  func exec(_ program: [String], in host: Host) -> String {
+  func exec(_ program: [String], in host: Host, withTerminal: Bool = false) -> String {
+    let entry: [String] = execArguments(host, withTerminal: withTerminal)
     guard let place = host.place else {
-      return "exec " + Self.line(start(nil) + execArguments(host) + program)
+      return "exec " + Self.line(start(nil) + entry + program)
     }
     let tries = [("p", start(place)), ("q", start(nil))].map { variable, start in
       "\(variable)=$(\(ask(start))); case $\(variable) in \(ShellQuoting.word(place.endpoint + "|"))*) "
-        + "exec \(Self.line(start + execArguments(host))) \"$@\";; esac; "
+        + "exec \(Self.line(start + entry)) \"$@\";; esac; "
     }
     let script =
       tries.joined() + #"p=${p:-$q}; [ -z "$p" ] || echo "\#(Self.lostPlace) <${p%%|*}>"; exit 1"#
@@ -131,10 +132,10 @@ package struct ContainerCommand {
 
   private func ask(_ start: [String]) -> String { Self.line(start + question) + " </dev/null" }
 
-  private func execArguments(_ host: Host) -> [String] {
+  private func execArguments(_ host: Host, withTerminal: Bool) -> [String] {
     let namespace = option("namespace") == nil ? host.place?.namespace : nil
     let options =
-      ["exec", "-i"] + client.options.filter(Self.isOfExec)
+      ["exec", withTerminal ? "-it" : "-i"] + client.options.filter(Self.isOfExec)
       + [namespace.map { "--namespace=" + $0 }, host.user.map { "--user=" + $0 }].compactMap(\.self)
     switch client.program {
     case .docker: return options + ["--", host.address]

@@ -2,11 +2,13 @@ import RunbookCore
 
 /// The command line of `ssh` for one channel.
 enum OpenSSHArguments {
-  /// - Parameter destination: replaces the host's address.
+  /// - Parameters:
+  ///   - log: nil for a session on the caller's terminal.
+  ///   - destination: replaces the host's address.
   static func make(
-    host: Host, command: String, options: SSHOptions, log: String, destination: [String]? = nil
+    host: Host, command: String, options: SSHOptions, log: String?, destination: [String]? = nil
   ) -> [String] {
-    var arguments = ["-T", "-x", "-E", log]
+    var arguments: [String] = log.map { ["-T", "-x", "-E", $0] } ?? ["-t", "-x"]
     if let file = options.configurationFile { arguments += ["-F", file] }
     for key in options.identities(for: host) {
       arguments += ["-i", key.escaping(["%": "%%"])]

@@ -23,6 +23,8 @@ struct RunResource: Encodable {
     details = Details(
       commit: state.description?.provenance?.commit,
       modified: state.description?.provenance?.isModified,
+      startReason: state.description?.reason,
+      notes: state.notes.map { Note(time: $0.time.rfc3339, by: $0.by, text: $0.note ?? "") },
       revision: Revision(run, state).description,
       questions: run.isOver ? [] : Question.all(in: state, for: reader),
       proposal: run.isOver || state.question == nil ? nil : Proposed(state),
@@ -64,6 +66,8 @@ struct RunResource: Encodable {
   private struct Details: Encodable {
     let commit: String?
     let modified: Bool?
+    let startReason: String?
+    let notes: [Note]
     let revision: String
     let questions: [Question]
     let proposal: Proposed?
@@ -82,6 +86,12 @@ struct RunResource: Encodable {
     let skippedByLimit: [String]
     let notSelected: [String]
     let result: StatedResult?
+  }
+
+  private struct Note: Encodable {
+    let time: String
+    let by: String
+    let text: String
   }
 
   private struct Progress: Encodable {

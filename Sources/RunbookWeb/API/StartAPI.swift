@@ -56,7 +56,7 @@ import RunbookReport
       visit,
       fields: [
         "runbook", "environment", "inputs", "secrets", "limit", "only", "skip", "startAt",
-        "override", "digest",
+        "override", "digest", "reason",
       ])
     let digest = try body.string("digest").map { text in
       guard let digest = PreviewDigest(argument: text) else {
@@ -64,7 +64,9 @@ import RunbookReport
       }
       return digest
     }
-    return try await start(request(body, visit), previewed: digest, key: ["api", key], visit)
+    return try await start(
+      request(body, visit), previewed: digest, reason: body.string("reason"), key: ["api", key],
+      visit)
   }
 
   /// Alertmanager's webhook can't choose its body or send a key, so the query names the runbook and the
@@ -91,12 +93,13 @@ import RunbookReport
   }
 
   private func start(
-    _ request: RunLauncher.Request, previewed: PreviewDigest?, key: [String], _ visit: Visit
+    _ request: RunLauncher.Request, previewed: PreviewDigest?, reason: String? = nil,
+    key: [String], _ visit: Visit
   ) async throws
     -> Response
   {
     let (id, isNew) = try await launcher.start(
-      request, previewed: previewed, as: visit.guest.name, idempotencyKey: key)
+      request, previewed: previewed, reason: reason, as: visit.guest.name, idempotencyKey: key)
     var run = try await RunResource(id, in: runs, for: visit.guest)
     if isNew { run.warning = await runs.warning(for: request.identity, to: visit.guest, but: id) }
     return try Response.json(run, status: isNew ? .created : .ok)

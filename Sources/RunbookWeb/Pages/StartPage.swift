@@ -89,7 +89,7 @@ enum StartPage {
       \(InputFields(inputs: inputs, given: given, words: words).markup)\(secrets.markup)
       <label class="field"><b>\(words("Only on these hosts or groups", "Seulement sur ces hôtes ou groupes"))</b>
       <input name="limit" value="\(given["limit"] ?? "")" placeholder="\(words("all", "tous"))"></label>
-      \(StepFields(plan: plan, given: given, words: words).markup)\(override)
+      \(StepFields(plan: plan, given: given, words: words).markup)\(ReasonField(given: given, words: words).markup)\(override)
       <div class="buttons"><button name="do" value="plan"\(run == nil ? " class=\"primary\"" : "" as Markup)>\
       \(words("Show what it would do", "Montrer ce qu'elle ferait"))</button>\(run)</div></form>\(forecast)</div>
       """

@@ -120,7 +120,8 @@ import RunbookSystem
     let key = ["form", visit.form["once"] ?? StartPage.once] + request.words
     do {
       let started = try await launcher.start(
-        request, previewed: digest, as: visit.guest.name, idempotencyKey: key)
+        request, previewed: digest, reason: visit.form["reason"], as: visit.guest.name,
+        idempotencyKey: key)
       return .redirect(to: Markup.address("run", started.run))
     } catch let refusal as RunLauncher.Refusal where refusal.kind == .changed {
       let text = visit.words(

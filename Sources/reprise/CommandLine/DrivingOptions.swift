@@ -27,6 +27,9 @@ struct DrivingOptions: ParsableArguments {
   /// For `reprise serve`: a decision applies only to the run as the person saw it.
   @Option(help: .private) var expectedEvents: Int?
 
+  /// Set by the commands that have a `PauseOption`.
+  var pauses: Bool = false
+
   mutating func validate() throws {
     if let reconnectFor, Self.milliseconds(reconnectFor) == nil {
       throw ValidationError("--reconnect-for takes a number with a unit: 500ms, 30s, 5m or 2h")
@@ -48,6 +51,7 @@ struct DrivingOptions: ParsableArguments {
     options.isAttended = isAttended || waitForAnswers
     options.isStandby = Person.isStandby
     options.expectedEvents = expectedEvents
+    if pauses { options.pause = { await PauseOption.ask(about: $0, in: $1) } }
     return options
   }
 

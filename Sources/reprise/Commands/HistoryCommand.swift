@@ -169,6 +169,7 @@ private struct EventFilter {
     case .stepLeftOut(let step), .omitted(let step), .stepStarted(let step, _), .stepFailed(let step, _),
       .conditionReopened(let step):
       return (step.path, nil)
+    case .annotated(let annotation): return (annotation.task?.step, annotation.task?.host)
     case .fileFixed(let step, _, _, _): return (step, nil)
     case .hostGreeted(let host, _, _, _), .hostLost(let host, _), .hostGivenUp(let host, _, _, _),
       .hostAwaited(let host, _, _), .hostNoLongerAwaited(let host):

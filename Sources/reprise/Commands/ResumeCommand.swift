@@ -61,10 +61,12 @@ struct ResumeCommand: Command {
   @OptionGroup(title: HelpSection.edits) var given: InputOptions
   @OptionGroup(title: HelpSection.login) var hosts: HostOptions
   @OptionGroup var driving: DrivingOptions
+  @OptionGroup var pause: PauseOption
   @OptionGroup(title: HelpSection.common) var consent: ConsentOptions
   @OptionGroup var common: CommonOptions
 
   mutating func validate() throws {
+    driving.pauses = pause.isGiven
     if let task = decided.rerun.first(where: decided.accept.contains) {
       throw ValidationError("--rerun and --accept both name \(task): choose one")
     }

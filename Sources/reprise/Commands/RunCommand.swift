@@ -21,6 +21,8 @@ struct RunCommand: Command {
       reprise run deploy --limit 'web-*,!web-2' --skip warm-cache
       reprise run deploy --input @release.yml --start-at install
       reprise run patroni/switchover --environment prod-eu
+      reprise run restart --reason "INC-4711: the workers leak memory"
+      reprise run deploy --pause                   ask before each change
       reprise run precheck --queue                 queue it for a standby
 
       Ctrl-C, SIGTERM or a closed terminal detaches: nothing new starts, actions on the hosts keep \
@@ -38,6 +40,9 @@ struct RunCommand: Command {
     help: ArgumentHelp(
       "With --queue: a location that the standby must serve.", valueName: "place"))
   var place: String?
+  @Option(help: ArgumentHelp("Why you start it, for the history and the report.", valueName: "text"))
+  var reason: String?
+  @OptionGroup var pause: PauseOption
   /// For `reprise serve`.
   @Option(help: .private) var startKey: StartKey?
   @Option(help: .private) var previewed: PreviewDigest?
@@ -50,6 +55,11 @@ struct RunCommand: Command {
 
   mutating func validate() throws {
     if place != nil, !queue { throw ValidationError("--for requires --queue") }
+    if let reason, Remark(reason) == nil, !reason.allSatisfy(\.isWhitespace) {
+      throw ValidationError("--reason takes \(Remark.rule)")
+    }
+    if pause.isGiven, queue { throw ValidationError("--pause can't be combined with --queue") }
+    driving.pauses = pause.isGiven
   }
 
   @MainActor func execute() async throws -> ExitStatus {
@@ -104,7 +114,7 @@ struct RunCommand: Command {
       place: place, isQueued: queue,
       listedName: placed.identity.name,
       key: startKey, overrides: overrides, previewed: uploads, environment: placed.environment,
-      admission: admission, provenance: provenance, options: manner.driveOptions)
+      admission: admission, provenance: provenance, reason: reason.flatMap(Remark.init), options: manner.driveOptions)
     if queue { return try await leave(session) }
     let run = WatchedRun(
       session: session, expected: earlier.lengths,

@@ -55,7 +55,8 @@ enum LimitsPage {
     | Iterations of nested loops, multiplied | \(Limits.loopIterations) | refused; with outputs, \
     the inner loop fails to start |
     | An answer to `ask` | a line of \(Limits.answerCharacters) characters | refused |
-    | An approval's comment | \(Limits.commentCharacters) characters | refused |
+    | An approval's comment, a note, or the reason for a run | \(Limits.commentCharacters) characters | refused |
+    | Notes of one run | \(Limits.notesPerRun) | refused |
     | `content from file` | \(bytes: Limits.contentFileBytes) | refused; use `upload` |
     | Entries in an uploaded directory | \(Limits.uploadEntries) | the step fails; use tar |
     | Files that a `download` matches | \(Limits.downloadMatches) | the step fails; use tar |

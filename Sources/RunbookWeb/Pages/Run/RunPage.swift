@@ -43,7 +43,8 @@ enum RunPage {
       "actions": .panel("Actions", ActionList(view: view).markup),
       "timeline": .panel(words("Timeline", "Chronologie"), TimelineChart(view).markup),
       "steps": .panel(words("Steps", "Étapes"), StepGrid(view).markup),
-      "said": .panel(words("Decisions", "Décisions"), DecisionLog(view: view).markup),
+      "said": .panel(words("Decisions", "Décisions"), DecisionLog(view: view).markup)
+        + NotePanel(view: view).markup,
       "results": .panel(words("Results", "Résultats"), results(view)),
       "inputs": .panel(words("Inputs", "Paramètres"), inputs),
     ]
