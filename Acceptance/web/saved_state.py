@@ -30,4 +30,5 @@ def load(place, database, file):
         subprocess.run(psql, check=True, capture_output=True)
     else:
         shutil.copy(file, place.directory / "state/reprise.sqlite")
-        shutil.copy(file.with_suffix(".people"), place.directory / "state/people")
+        if file.with_suffix(".people").exists():
+            shutil.copy(file.with_suffix(".people"), place.directory / "state/people")

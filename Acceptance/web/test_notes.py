@@ -7,6 +7,7 @@ from contextlib import closing
 
 import pytest
 from peers import Chat
+from saved_state import FIXTURES, load
 from served import REPRISE, Place, ServedTest, eventually
 
 FAILS = "step look { check `test -e well` }"
@@ -118,6 +119,14 @@ class Notes(ServedTest):
         self.assertEqual(
             [text for _, text in self.comments(run, "--state=other")], ["before", "after"]
         )
+
+    def test_a_stored_run_has_its_reason_its_note_and_its_shell(self):
+        (self.place.directory / "state").mkdir(mode=0o700)
+        file = FIXTURES / "annotated" / ("2.0.pgsql" if self.database else "2.0.sqlite")
+        load(self.place, self.database, file)
+        texts = [text for _, text in self.comments("work")]
+        self.assertEqual(texts, ["INC-7", *["exit 3"] * 2, *["false"] * 2, "the disk was full"])
+        self.assertIn("shell ended with status 3", self.place.reprise("history", "work"))
 
 
 @pytest.mark.usefixtures("postgres")
