@@ -22,6 +22,7 @@ struct IncidentText {
       document.owners == 1 && document.outcome == .failed
       && failures <= document.situation.failures.count
       && !rows.contains { $0.kind == .rollback }
+      && document.description.reason == nil && document.state.notes.isEmpty
     return document.isTroubled && !isPlain ? items(incident.entries) : []
   }
 

@@ -44,8 +44,9 @@ struct NotableFacts: Sendable {
       steps.formUnion(adoption.renamed.keys)
       hasTrouble = true
     case .hostGivenUp, .hostAbandoned, .rewindStarted, .rollbackStarted, .denied,
-      .ownerLeft(.drifted), .cancelRequested:
+      .ownerLeft(.drifted), .cancelRequested, .annotated:
       hasTrouble = true
+    case .runStarted(let run) where run.reason != nil: hasTrouble = true
     case .retired(_, let meaning): for event in meaning { mark(event) }
     default: break
     }

@@ -47,7 +47,7 @@ struct ShowCommand: Command {
     Output.standard.write(tree.rendered(common.style, width: common.tableWidth))
     let context = state.question == nil ? RunInput.lines(of: state) : ProposalText(state).lines(common.commands)
     let commit = state.description?.provenance.map { [Line("Commit: " + ReportWords(.en).text(of: $0), .quiet)] } ?? []
-    Output.standard.write((commit + context).rendered(common.style))
+    Output.standard.write((commit + context + state.noteLines(.local)).rendered(common.style))
     Output.standard.write(closing.linesForObserver.rendered(common.style))
     return .done
   }

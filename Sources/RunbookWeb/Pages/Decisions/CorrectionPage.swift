@@ -14,7 +14,7 @@ struct CorrectionPage {
   var title: String { words("Correct the run", "Corriger l'exécution") }
 
   /// The changes that were shown, and the run as it was then.
-  static func seen(_ mark: String, _ run: RunSummary) -> String { "\(mark)-\(run.eventCount)" }
+  static func seen(_ mark: String, _ run: RunSummary) -> String { "\(mark)-\(run.position)" }
 
   var body: Markup {
     let note: Markup? = refusal.map { .alert(words("Nothing was changed", "Rien n'a changé"), $0) }
