@@ -24,7 +24,7 @@ MONTH: int = 30 * DAY
 # The server's variable for the commands that it starts.
 AS_SCHEDULE: str = "REPRISE_SERVED_FOR=schedule job"
 LAB: str = str(HERE.parent / "lab/patroni/lab")
-PARTS: list[str] = ["queries", "cleanup", "months", "diagnose"]
+PARTS: list[str] = ["queries", "filters", "cleanup", "months", "diagnose"]
 
 Opener = Callable[[str], history.State]
 
@@ -45,7 +45,8 @@ class Service:
         site.write_body(
             "job",
             f"""input healthy = true
-            step look on all {{ check `df /; test $healthy = true` }}
+            input ticket = "none"
+            step look on all {{ check `df /; : "$ticket"; test $healthy = true` }}
             step note on all {{ write "{file}" {{ content `date +%s%N` }} }}\n""",
         )
         site.write_body("deploy", 'lock "deploy"\n' + site.step("act", "false"))
@@ -144,6 +145,44 @@ def queries(new: Callable[[str], Service], runs: int, rounds: int) -> Iterator[r
             yield ratio_row(f"{title}: `{path}`", large, small, f"{FEW} runs", "2")
 
 
+def filters(new: Callable[[str], Service], runs: int, rounds: int) -> Iterator[rows.Row]:
+    """Each state has one run with the rare input, which is older than all the copies."""
+    services = [new("filtered"), new("unfiltered")]
+    for service, count in zip(services, (runs, FEW), strict=True):
+        service.start("--input=ticket=rare")
+        service.add(count, count * 300_000)
+        service.start()
+    title = f"{services[0].state.name}, {runs:,} runs"
+    host = services[0].reprise("show", services[0].success.id, "--json").output.splitlines()[0]
+    usual = f"host={json.loads(host)['host']}"
+    searches = {
+        "an unknown host": ("host=unknown", 0),
+        "a rare input": ("input=ticket=rare", 1),
+        "the host of all": (usual, FEW),
+        "that host and input": (f"{usual}&input=ticket=rare", 1),
+    }
+    with served(services[0]) as get:
+        work = f"{title}: the first filter, which labels them"
+        yield rows.Row("year", work, rows.duration(get("/?host=unknown").seconds))
+    for service in services:
+        service.state.settle()
+    for name, (query, count) in searches.items():
+
+        def search(service: Service, path: str, count: int = count) -> Taken:
+            # A server keeps the runs that it has read, so each search gets a new one.
+            with served(service) as get:
+                taken = get(path)
+                found = json.loads(get(f"/api/v1/runs?limit={FEW}&{path.split('?')[1]}").output)
+            rows.require(f"the runs of {path}", len(found["items"]), count)
+            return taken
+
+        for place, path in (("the page", "/"), ("the API", "/api/v1/runs")):
+            large, small = rows.in_turn(
+                rounds, *(functools.partial(search, s, f"{path}?{query}") for s in services)
+            )
+            yield ratio_row(f"{title}: {place} by {name}", large, small, f"{FEW} runs", "5")
+
+
 @contextlib.contextmanager
 def served(service: Service) -> Iterator[Callable[[str], Taken]]:
     token = service.reprise("invite", "viewer", "--token").output.decode().split()[-1]
@@ -151,9 +190,11 @@ def served(service: Service) -> Iterator[Callable[[str], Taken]]:
         viewer = Viewer(first_line(server, r"http://([0-9.:]+)"), token, "", 0)
 
         def get(path: str) -> Taken:
-            seconds = viewer.time(path)
+            start = time.monotonic()
+            body = viewer.get(path)
+            seconds = time.monotonic() - start
             status = pathlib.Path(f"/proc/{server.pid}/status").read_text()
-            return Taken(seconds, 0, int(re.findall(r"VmHWM:\s*(\d+)", status)[0]) << 10, b"", 0)
+            return Taken(seconds, 0, int(re.findall(r"VmHWM:\s*(\d+)", status)[0]) << 10, body, 0)
 
         yield get
 
@@ -247,6 +288,8 @@ def measure(
             new = functools.partial(Service, server, user, opener)
             if "queries" in parts:
                 yield from queries(new, runs, rounds)
+            if "filters" in parts:
+                yield from filters(new, runs, rounds)
             if "cleanup" in parts:
                 yield from cleanup(new, runs // 10)
             if "months" in parts:

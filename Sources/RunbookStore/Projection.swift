@@ -20,7 +20,7 @@ enum Projection {
     case .ownerTook(let epoch, _, _, _, _):
       if epoch > 1 { try Shelves.takeOff(run, db) }
       try db.run(
-        "UPDATE summary SET ended = NULL, outcome = NULL, stopped = NULL WHERE run = ?", run)
+        "UPDATE summary SET ended = NULL, outcome = NULL, stopped = NULL, labelled = 0 WHERE run = ?", run)
     case .backupsRemoved: try Shelves.takeOff(run, db)
     case .ownerLeft:
       try db.run(

@@ -46,7 +46,7 @@ enum Schema {
     try db.first(sql) { try $0.int(0) } ?? 0
   }
 
-  static let steps = [version1, version2, version3, version4]
+  static let steps = [version1, version2, version3, version4, version5]
 
   private static let version1 = """
     -- What a run began with; never changed afterwards. description, plan, sources and binding are
@@ -197,6 +197,20 @@ enum Schema {
       body BLOB NOT NULL,
       PRIMARY KEY (run, part)
     ) STRICT;
+    """
+
+  private static let version5: String = """
+    -- The hosts and inputs of shelved runs (`LabelRows`). They hold while a summary's labelled equals its ended.
+    CREATE TABLE label (
+      digest INTEGER NOT NULL,
+      shelf INTEGER NOT NULL,
+      run INTEGER NOT NULL REFERENCES run (number) ON DELETE CASCADE,
+      PRIMARY KEY (digest, shelf, run)
+    ) STRICT, WITHOUT ROWID;
+    CREATE INDEX label_by_run ON label (run);
+    ALTER TABLE summary ADD COLUMN labelled INTEGER NOT NULL DEFAULT 0;
+    CREATE INDEX summary_unlabelled ON summary (run)
+      WHERE CASE WHEN shelf <> 0 AND labelled <> ended THEN 1 ELSE 0 END = 1;
     """
 }
 

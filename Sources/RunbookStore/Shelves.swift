@@ -32,7 +32,8 @@ struct Shelves {
   func marks(_ query: RunQuery) throws -> [RunMark] {
     let before = try query.before.map { try RunRows(of: $0, db).number } ?? .max
     var found: [RunMark] = []
-    try forEachLoose(before: before) { number, run in
+    let labels = try LabelRows(query.labels, db)
+    try forEachLoose(before: before, and: labels?.unlabelled() ?? []) { number, run in
       if query.matches(run) {
         found.append(
           RunMark(number: number, started: run.started.milliseconds, events: run.eventCount))
@@ -51,7 +52,7 @@ struct Shelves {
         keepNewest()
         if found.last?.number ?? .max > shelf.newest { break }
       }
-      found += try marks(on: shelf, query, before: before)
+      found += try labels?.marks(on: shelf.number, query, before: before) ?? marks(on: shelf, query, before: before)
     }
     keepNewest()
     return found
@@ -168,11 +169,11 @@ struct Shelves {
   }
 
   /// Newest first, until `take` returns false.
-  private func forEachLoose(before: Int, _ take: (Int, RunSummary) -> Bool) throws {
+  private func forEachLoose(before: Int, and others: [Int] = [], _ take: (Int, RunSummary) -> Bool) throws {
     let numbers = try db.all("SELECT run FROM summary" + (exist ? " WHERE shelf = 0" : "")) {
       try $0.int(0)
     }
-    var rest = numbers.filter { $0 < before }.sorted(by: >)[...]
+    var rest = (numbers + others).filter { $0 < before }.sorted(by: >)[...]
     while !rest.isEmpty {
       let page = Array(rest.prefix(SummaryRows.page))
       let runs = try SummaryRows.some(page, db)
@@ -186,7 +187,8 @@ struct Shelves {
 
 extension DatabaseStore {
   package func marks(_ query: RunQuery) async throws(JournalError) -> [RunMark] {
-    try await read { db in try Shelves(db).marks(query) }
+    if !query.labels.isEmpty { await label(batches: .max) }
+    return try await read { db in try Shelves(db).marks(query) }
   }
 
   package func census() async throws(JournalError) -> [RunKind: RunCount] {
@@ -199,5 +201,7 @@ extension DatabaseStore {
   func shelve(atLeast fewest: Int) async {
     var isDue = try? await read { db in try Shelves(db).due(limit: fewest).count == fewest }
     while isDue == true { isDue = try? await write { db in try Shelves(db).fill() } }
+    // A run must not wait for a long history to be labelled.
+    await label(batches: 1)
   }
 }

@@ -19,6 +19,9 @@ import Testing
     let journal = try await old.begin(sampleSource("7f3c"))
     #expect(try await old.replaceSetting("cursor", old: nil, new: "7"))
     try await old.write { db in
+      try db.run("DROP TABLE label")
+      try db.run("DROP INDEX summary_unlabelled")
+      try db.run("ALTER TABLE summary DROP COLUMN labelled")
       try db.run("DROP TABLE snapshot")
       if !hasSettings { try db.run("DROP TABLE setting") }
       try db.run(

@@ -10,6 +10,8 @@ package struct RunQuery: Sendable {
   package let activeSince: Timestamp?
   package let idleSince: Timestamp?
   package let isWanted: @Sendable (RunKind) -> Bool
+  /// Runs that are known to lack one of these are left out. The caller still checks the bindings of the others.
+  package var labels: [RunLabel] = []
 
   package init(
     limit: Int = .max, before: String? = nil, activeSince: Timestamp? = nil,

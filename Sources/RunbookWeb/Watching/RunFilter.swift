@@ -82,10 +82,12 @@ struct RunFilter: Sendable {
     if let after, try await index.store.summary(ifAny: after).map(visit.guest.sees) != true {
       throw HTTPError(.notFound, message: "`after` names no run.")
     }
-    let query = RunQuery(limit: count, before: after) { [sees = visit.sees] in
+    var query = RunQuery(limit: count, before: after) { [sees = visit.sees] in
       isAmong($0) && admits($0) && sees($0)
     }
     let host = fields["host"]
+    if let host { query.labels.append(RunLabel(host: host)) }
+    if let input { query.labels.append(RunLabel(input: input.name, value: input.value)) }
     return try await index.runs(query, readsBindings: host != nil || input != nil) { run in
       guard isWanted(run.summary) else { return false }
       if let state = fields["state"] {

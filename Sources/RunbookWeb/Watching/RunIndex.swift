@@ -47,8 +47,8 @@ import RunbookEngine
   ) async throws -> [Run] {
     var (part, found) = (query, [Run]())
     var below = Int.max
-    // The test seldom rejects a run. If it does, the search goes on among all the others.
-    for limit in [query.limit, .max] {
+    // The test seldom rejects a run. If it does, the search goes on among more and more others.
+    for limit in sequence(first: query.limit, next: { $0 < .max / 4 ? $0 * 4 : .max }) {
       part.limit = limit
       let marks = try await store.marks(part)
       var rest = marks.drop { $0.number >= below }
