@@ -12,6 +12,7 @@ import time
 import rows
 from contestants import REPRISE, Site, timed
 from loopback import Server
+from viewers import Viewer, first_line, started
 
 STEPS: int = 100
 SCREEN_LINES: int = 24
@@ -49,7 +50,25 @@ def measure(server: Server, user: str, tasks: int, rounds: int) -> list[rows.Row
             "large", f"{size}: `resume` to first action", rows.duration(statistics.median(resumes))
         ),
         *readers(site, size, rounds),
+        graph(site, size, rounds),
     ]
+
+
+def graph(site: Site, size: str, rounds: int) -> rows.Row:
+    """The first request to a new server, which has not read the run yet."""
+    invite = [REPRISE, "invite", "viewer", "--read-only", "--token", "--state=state"]
+    token = subprocess.check_output(invite, cwd=site.directory, text=True).strip()
+    seconds = []
+    for _ in range(rounds):
+        with started(site, "serve", "--listen=127.0.0.1:0", "--state=state") as server:
+            viewer = Viewer(first_line(server, r"http://([0-9.:]+)"), token, "", 0)
+            path = f"/run/{json.loads(viewer.get('/api/v1/runs'))['items'][0]['run']}/graph"
+            seconds.append(viewer.time(path))
+            page = viewer.get(path).decode()
+    finished = page.count(f"<b>{site.hosts} of {site.hosts} host")
+    rows.require("steps that the graph shows as done", finished, STEPS)
+    work = f"{size}: its graph, of {len(page) / 1000:.0f} KB"
+    return rows.Row("large", work, rows.duration(statistics.median(seconds)), goal="1 s")
 
 
 def readers(site: Site, size: str, rounds: int) -> list[rows.Row]:

@@ -23,7 +23,7 @@ def write(status):
 
 DECISIONS = """answer stop cancel resume rollback close accept rerun skip-rollback continue
   rewind""".split()
-PAGES = """/step?step=a /history /report /graph /graph.svg /output?task=a /download?task=a /events
+PAGES = """/step?step=a /history /report /graph /log /output?task=a /download?task=a /events
   /log?step=a""".split()
 RESOURCES = "/tasks /history /events /report /rollback /output?task=a".split()
 ROUTES = {

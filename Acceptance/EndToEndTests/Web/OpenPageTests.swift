@@ -65,6 +65,42 @@ struct OpenPageTests {
     }
   }
 
+  @Test(.timeLimit(.minutes(2)), .inBrowser)
+  func theGraphAndTheLogFollowARun() async throws {
+    let place = try Workplace()
+    let go = place.directory + "/go"
+    try place.writeRunbook(
+      "talk",
+      """
+        step talk {
+          run ```
+            printf 'one\\ntw'
+            while test -d "\(place.directory)" && ! test -e "\(go)"; do sleep 0.1; done
+            echo 'o <b>'
+          ```
+          no rollback "a test"
+        }
+      """)
+    let run = try place.start(["run", "talk"])
+    let page = try await ServedPage(in: place)
+    let ada = try await page.invite("ada")
+    _ = try await page.text("/run/talk/log", of: ada, until: "data-unfinished")
+    let graph = try await page.browse("/run/talk/graph", of: ada)
+    let log = try await page.browse("/run/talk/log", of: ada)
+    try await graph.click(".node summary")
+    try await graph.see("talk", in: ".node.running")
+    try await graph.see("one", in: ".printed")
+    #expect(FileManager.default.createFile(atPath: go, contents: nil))
+    #expect(try await run.wait().status == 0)
+    try await graph.see("two <b>", in: ".node.done[open] .printed")
+    try await log.see("done", in: "#task")
+    #expect(try await log.texts("#output pre") == ["one", "two <b>"])
+    for browser in [graph, log] {
+      let complaints = try await browser.complaints()
+      #expect(complaints == [])
+    }
+  }
+
   @Test(.timeLimit(.minutes(5)), .enabled(if: Sample.isWhole, "make soak"))
   func aHundredCostTheServerLittleAndTheEngineNothing() async throws {
     let place = try Workplace()

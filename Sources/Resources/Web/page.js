@@ -35,6 +35,8 @@
   // Patches `old` to match `next`. Unchanged nodes stay, so focus, selection and screen readers are
   // undisturbed.
   const change = (old, next) => {
+    // The output in a step of the graph is fetched separately.
+    if (old.dataset?.log && old.dataset.log === next.dataset.log) return;
     // A section that the user has opened or closed stays that way.
     const isTheirs = name => name === "open" && old.wasClicked;
     for (const { name } of [...old.attributes])
@@ -166,20 +168,25 @@
   const watch = () => {
     leave();
     heard = Date.now();
-    stream = new EventSource(`${page.stream}?after=${last}`);
+    const address = new URL(page.stream, location);
+    address.searchParams.set("after", last);
+    stream = new EventSource(address);
     stream.onmessage = hear;
     stream.onerror = lose;
   };
 
+  const load = async address => {
+    const answer = await fetch(address, { cache: "no-store", signal: AbortSignal.timeout(patience) });
+    if (!answer.ok) throw answer.status;
+    return new DOMParser().parseFromString(await answer.text(), "text/html");
+  };
   // Polls a page, one request at a time: overlapping requests would append the same output twice.
   let isAsking = false;
   const ask = async (address, take) => {
     if (isAsking) return;
     isAsking = true;
     try {
-      const answer = await fetch(address, { cache: "no-store", signal: AbortSignal.timeout(patience) });
-      if (!answer.ok) throw answer.status;
-      const next = new DOMParser().parseFromString(await answer.text(), "text/html");
+      const next = await load(address);
       asOf = next.body.dataset.asof;
       take(next);
       say("");
@@ -189,18 +196,53 @@
   };
   const reload = next => change(document.getElementById("list"), next.getElementById("list"));
 
-  // Follows an action's output, fetching only the new part.
+  const showsEnd = box => box.scrollHeight - box.scrollTop - box.clientHeight < 40;
+
+  // An open step of the graph shows its output. That is fetched again while the step runs, and when it has changed.
+  const print = async box => {
+    const step = box.parentNode, seen = step.className + step.firstChild.textContent;
+    if (!step.open || box.isLoading || (box.seen === seen && !step.matches(".running"))) return;
+    box.isLoading = true;
+    try {
+      const next = (await load(box.dataset.log)).getElementById("printed"), old = box.firstChild;
+      const isKept = old?.nodeName === next.nodeName, isFollowing = step.matches(".running") && (!isKept || showsEnd(old));
+      if (isKept) change(old, next);
+      else box.replaceChildren(next);
+      if (isFollowing) box.firstChild.scrollTop = box.firstChild.scrollHeight;
+      box.seen = seen;
+    } catch { say(page.lost.replace("%", asOf)); }
+    box.isLoading = false;
+  };
+  const printAll = () => document.querySelectorAll("[open] > [data-log]").forEach(print);
+  document.addEventListener("toggle", printAll, true);
+
+  // Follows an action's output or the run's log, fetching only the new part.
   const output = document.getElementById("output");
+  // A log that stays open for hours forgets its beginning, to which a link leads.
+  const forget = () => {
+    const earlier = document.getElementById("earlier");
+    if (!earlier) return;
+    let size = output.textContent.length;
+    while (output.childElementCount > 3000 || size > 2e6) {
+      size -= output.firstChild.textContent.length;
+      output.firstChild.remove();
+      earlier.hidden = false;
+      earlier.lastElementChild.search =
+        earlier.lastElementChild.search.replace(/before=\d+/, `before=${output.firstChild?.dataset.entry ?? 0}`);
+    }
+  };
   const follow = next => {
-    const isAtEnd = output.scrollHeight - output.scrollTop - output.clientHeight < 40;
+    const isAtEnd = showsEnd(output);
     const more = next.getElementById("output");
+    for (const line of output.querySelectorAll("[data-unfinished]")) line.remove();
     output.append(...more.childNodes);
+    if (isAtEnd) forget();
     if (more.dataset.more) output.dataset.more = more.dataset.more;
     else delete output.dataset.more;
     if (isAtEnd) output.scrollTop = output.scrollHeight;
     // Also update the task's state, its checks and its streams.
     for (const part of ["#task", "#checks", "#streams"])
-      change(document.querySelector(part), next.querySelector(part));
+      if (next.querySelector(part)) change(document.querySelector(part), next.querySelector(part));
   };
 
   let turn = 0;
@@ -210,6 +252,7 @@
     turn += 1;
     if (page.stream && stream && Date.now() - heard > patience) lose();
     if (document.getElementById("list") && turn % 5 === 0) ask(location.href, reload);
+    if (turn % 2 === 0) printAll();
     if (output?.dataset.more) ask(output.dataset.more, follow);
   }, 1000);
   if (page.stream) {
@@ -217,7 +260,8 @@
     document.addEventListener("visibilitychange", () => document.hidden ? leave() : watch());
     if (!document.hidden) watch();
   }
-  if (output && !output.querySelector("mark")) output.scrollTop = output.scrollHeight;
-  output?.querySelector("mark")?.scrollIntoView({ block: "center" });
+  const match = document.querySelector("pre#output mark");
+  if (match) match.scrollIntoView({ block: "center" });
+  else if (output && !new URLSearchParams(location.search).has("from")) output.scrollTop = output.scrollHeight;
   settle();
 })();

@@ -59,6 +59,9 @@ package struct Environment: Sendable {
     }
   }
 
+  /// It restricts when runs may start, or what they may run.
+  package var isProtected: Bool { isCommittedOnly || !windows.isEmpty || !freezes.isEmpty }
+
   package func offers(_ runbook: String) -> Bool {
     offered.isEmpty || offered.contains { $0.matches(runbook) }
   }

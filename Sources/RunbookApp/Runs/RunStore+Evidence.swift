@@ -34,7 +34,7 @@ extension RunStore {
   }
 
   /// Many hosts may fail alike, so only the first few of each step, attempt number and status are read.
-  @MainActor fileprivate func lastLinesOfFailedAttempts(_ state: RunState) async -> [AttemptKey: [String]] {
+  @MainActor package func lastLinesOfFailedAttempts(_ state: RunState) async -> [AttemptKey: [String]] {
     var (counts, tails): ([String: Int], [AttemptKey: [String]]) = ([:], [:])
     for attempt in state.attempts.values where tails.count < 500 {
       guard let end = attempt.end, let status = end.status, status != 0, !end.isUnchanged else { continue }

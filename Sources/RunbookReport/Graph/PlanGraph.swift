@@ -2,15 +2,15 @@ import RunbookCore
 
 /// The steps of a plan and what comes after what, for drawing.
 package struct PlanGraph: Sendable {
-  struct Box: Sendable {
-    var id: Int
-    var title: String
+  package struct Box: Sendable {
+    package var id: Int
+    package var title: String
     var isStep: Bool
     /// The second line: where a step runs, or how a block proceeds.
-    var detail: String
+    package var detail: String
     /// The branches that this one waits for; a drawing shows them as arrows.
-    var after: [String] = []
-    var children: [Box] = []
+    package var after: [String] = []
+    package var children: [Box] = []
   }
 
   struct Edge: Hashable, Sendable {
@@ -21,12 +21,14 @@ package struct PlanGraph: Sendable {
   }
 
   package let title: String
-  private(set) var boxes: [Box] = []
+  package private(set) var boxes: [Box] = []
   private(set) var edges: [Edge] = []
   private let plan: Plan
   private let index: PlanIndex
+  private let hasTitlesInDetails: Bool
 
-  package init(_ plan: Plan) {
+  package init(_ plan: Plan, hasTitlesInDetails: Bool = true) {
+    self.hasTitlesInDetails = hasTitlesInDetails
     self.plan = plan
     index = PlanIndex(plan)
     title = plan.title ?? plan.name
@@ -43,7 +45,7 @@ package struct PlanGraph: Sendable {
       box.isStep = true
       box.detail = detail(step)
     case .sequence(let policy, let when, _):
-      var parts = node.title.map { [$0] } ?? []
+      var parts = hasTitlesInDetails ? node.title.map { [$0] } ?? [] : []
       if when != nil { parts.append("conditional") }
       switch policy {
       case .stop: break
@@ -80,7 +82,7 @@ package struct PlanGraph: Sendable {
       let on = step.isOnAnyHost == true ? "on any " : "on " + (step.delegate.map { name(of: $0) + " for " } ?? "")
       parts.append(on + name(of: group) + (step.condition.map { " where " + $0.text } ?? ""))
     }
-    if let title = step.title { parts.append(title) }
+    if hasTitlesInDetails, let title = step.title { parts.append(title) }
     if step.when != nil { parts.append("conditional") }
     if let action = step.action {
       parts += [action.deed].compactMap(\.self)

@@ -30,7 +30,11 @@ extension Markup {
 
   /// A tag to put after a runbook's name.
   static func environment(_ name: String?) -> Markup? {
-    name.map { " <span class=\"environment\">\($0)</span>" }
+    name.map { EnvironmentMark($0).tag }
+  }
+
+  static func band(_ environment: String?, _ words: ReportWords) -> Markup? {
+    environment.map { EnvironmentMark($0).band(words) }
   }
 
   static func hidden(_ name: String, _ value: String) -> Markup {

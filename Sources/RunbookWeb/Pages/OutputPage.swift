@@ -59,7 +59,7 @@ struct OutputPage {
     let more: Markup? = next.map { " data-more=\"\(place.address(at: $0, isMore: true))\"" }
     let text = pieces.map { piece -> Markup in
       switch piece {
-      case .text(let bytes): return ColouredText(Self.text(bytes[...])).markup { marked(Array($0.utf8)) }
+      case .text(let bytes): return ColouredText(Self.text(bytes[...])).markup { TextSearch.marking(wanted, in: $0) }
       case .missing(let count):
         return
           "<span class=\"attention\">[\(words("\(count) bytes are missing here", "\(count) octets manquent ici"))]</span>\n"
@@ -139,19 +139,6 @@ struct OutputPage {
       """
   }
 
-  /// The text with search matches highlighted.
-  private func marked(_ bytes: [UInt8]) -> Markup {
-    var markup: Markup = ""
-    var rest = bytes[...]
-    let wanted = Array(self.wanted.utf8)
-    while !wanted.isEmpty, let start = TextSearch.first(wanted, in: rest) {
-      markup +=
-        "\(Self.text(rest[..<start]))<mark>\(Self.text(rest[start..<(start + wanted.count)]))</mark>"
-      rest = rest[(start + wanted.count)...]
-    }
-    return markup + "\(Self.text(rest))"
-  }
-
   private static func text(_ bytes: ArraySlice<UInt8>) -> String {
     String(decoding: bytes, as: UTF8.self)
   }
@@ -159,6 +146,19 @@ struct OutputPage {
 
 /// Finds text in bytes, ignoring ASCII case.
 enum TextSearch {
+  /// The text with its matches highlighted.
+  static func marking(_ wanted: String, in text: String) -> Markup {
+    let wanted = Array(wanted.utf8)
+    var markup: Markup = ""
+    var rest = ArraySlice(text.utf8)
+    while let start = first(wanted, in: rest) {
+      let (before, match) = (rest[..<start], rest[start..<(start + wanted.count)])
+      markup += "\(String(decoding: before, as: UTF8.self))<mark>\(String(decoding: match, as: UTF8.self))</mark>"
+      rest = rest[(start + wanted.count)...]
+    }
+    return markup + "\(String(decoding: rest, as: UTF8.self))"
+  }
+
   static func first(_ wanted: [UInt8], in bytes: ArraySlice<UInt8>) -> Int? {
     guard let head = wanted.first.map(small), bytes.count >= wanted.count else { return nil }
     return bytes.withUnsafeBufferPointer { buffer in

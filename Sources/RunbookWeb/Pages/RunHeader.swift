@@ -6,7 +6,7 @@ enum RunHeader {
   /// The raw value is the route.
   enum Tab: String, CaseIterable {
     case overview = ""
-    case history, graph, report
+    case graph, log, history, report
   }
 
   /// - Parameter current: nil on a page below the overview, which has a heading of its own.
@@ -29,7 +29,7 @@ enum RunHeader {
     let heading: Markup =
       current == nil ? "<a class=\"title\" href=\"\(overview)\">\(title)</a>" : "<h1>\(title)</h1>"
     return """
-      <div class="run-header"><div>\(heading)<p class="quiet">\(facts)</p></div>
+      \(Markup.band(state.identity.environment, words))<div class="run-header"><div>\(heading)<p class="quiet">\(facts)</p></div>
       <nav class="tabs" aria-label="\(words("Pages of this run", "Pages de cette exécution"))">\(tabs)</nav></div>
       """
   }
@@ -39,6 +39,7 @@ enum RunHeader {
     case .overview: words("Overview", "Résumé")
     case .history: words("History", "Historique")
     case .graph: words("Graph", "Graphe")
+    case .log: words("Log", "Journal")
     case .report: words("Report", "Rapport")
     }
   }

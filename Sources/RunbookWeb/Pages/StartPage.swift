@@ -81,6 +81,7 @@ enum StartPage {
       """
     }
     return """
+      \(Markup.band(identity.environment, words))\
       <div class="heading"><p><a href="\(Markup.address("start"))">← \(words("All runbooks", "Toutes les procédures"))</a></p>
       <h1>\(plan.title ?? identity.name)\(Markup.environment(identity.environment))</h1><p class="quiet">\(plan.documentation)</p></div>\(note)\(halfDone)
       <div class="start"><form method="post" class="panel" action="\(address(of: identity, isChosen: false))">

@@ -8,6 +8,8 @@ struct StepLogPage {
   private let view: RunView
   private var lines: [Markup] = []
 
+  private static let mostCheckLines: Int = 100
+
   @MainActor init(_ step: Step, _ view: RunView, reading store: any RunStore)
     async throws
   {
@@ -22,6 +24,19 @@ struct StepLogPage {
         OutputStream.allCases.map { (task: task, key: attempt.id, stream: $0, end: attempt[$0]) }
       }
     }.filter { $0.end.kept > 0 }
+    // Their output is the cause of a failure, so it comes first.
+    let failed = tasks.filter { !state.shown($0).isSuccess }
+      .map { (task: $0, text: FailedChecks.output(of: $0.undo == .none ? $0.lastAnswers : $0.undoAnswers)) }
+      .filter { !$0.text.isEmpty }
+    for (task, text) in failed.prefix(Limits.failureCards) {
+      let printed = text.dropLast().split(separator: 0x0A, omittingEmptySubsequences: false)
+      let prefix: Markup = "<span class=\"bad\">\(state.hostName(task.id)) · \(words("check", "contrôle")) |</span> "
+      lines += printed.prefix(Self.mostCheckLines).map { "\(prefix)\(ColouredText(String(decoding: $0, as: UTF8.self)).markup)\n" }
+      if printed.count > Self.mostCheckLines { lines.append("\(prefix)\(view.outputLink(task.id))\n") }
+    }
+    if case let rest = failed.count - Limits.failureCards, rest > 0 {
+      lines.append("\(words("and \(rest) more failed checks", "et \(rest) autres contrôles en échec"))\n")
+    }
     let streams = all.prefix(Limits.stepLogStreams)
     let share = Limits.stepLogBytes / max(streams.count, 1)
     // All at once: one after the other, each read would wait for all other work on the store.
@@ -60,8 +75,8 @@ struct StepLogPage {
     let words = view.words
     let log: Markup =
       lines.isEmpty
-      ? "<p class=\"quiet\">\(words("Nothing was printed.", "Aucune sortie."))</p>"
-      : "<pre class=\"output\" tabindex=\"0\">\(lines)</pre>"
+      ? "<p id=\"printed\" class=\"quiet\">\(words("Nothing was printed.", "Aucune sortie."))</p>"
+      : "<pre id=\"printed\" class=\"output\" tabindex=\"0\">\(lines)</pre>"
     return """
       \(RunHeader.markup(view.state, current: nil, words))
       <div class="heading"><h1>\(step.title ?? step.name)</h1>

@@ -71,8 +71,10 @@ struct EventRoutes {
     for visit: Visit
   ) async throws -> (event: Int, isDriven: Bool, parts: [String: Markup]) {
     let run = try await runs.facts(of: visit.parameter("run"))
+    let page = visit.query["page"].flatMap(LivePage.init(rawValue:)) ?? .overview
+    if page == .overview { try await run.readIncident(in: visit.language) }
     // A takeover changes the page before it adds an event.
     let isDriven = run.summary.owner != nil && !run.summary.isBeingTakenOver(run.state)
-    return (run.event, isDriven, run.parts(for: visit.reader(of: run.state)))
+    return (run.event, isDriven, run.parts(of: page, for: visit.reader(of: run.state)))
   }
 }

@@ -9,7 +9,7 @@ import RunbookSystem
   let runs: RunCache
   let location: StateLocation
 
-  /// Reports and graphs are self-contained: they may use their inline style and nothing else.
+  /// A report is self-contained: it may use its inline style and nothing else.
   private static let documentPolicy: String =
     "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
 
@@ -19,7 +19,6 @@ import RunbookSystem
     routes.get("history") { try await history($1) }
     routes.get("report") { try await report($1) }
     routes.get("graph") { try await graph($1) }
-    routes.get("graph.svg") { try await image($1) }
     for name in RunDecision.names {
       routes.get(RouterPath(name)) { try await confirmation(of: name, $1) }
     }
@@ -28,8 +27,9 @@ import RunbookSystem
   private func overview(_ visit: Visit) async throws -> Response {
     let id = try visit.parameter("run")
     let run = try await runs.facts(of: id)
+    try await run.readIncident(in: visit.language)
     let body = RunPage.body(
-      run.parts(for: visit.reader(of: run.state), hasClocks: false), of: run.state,
+      run.parts(of: .overview, for: visit.reader(of: run.state), hasClocks: false), of: run.state,
       note: visit.query["note"] ?? "", visit.words)
     let stream = (Markup.address("run", id, "events"), run.event)
     return visit.page(visit.personalized(body), title: run.title, stream: stream)
@@ -83,20 +83,9 @@ import RunbookSystem
   }
 
   private func graph(_ visit: Visit) async throws -> Response {
-    let run = try await runs.facts(of: visit.parameter("run"))
-    let isDrawn = await svg(of: run.state.plan) != nil
-    let body = GraphPage.body(run.state, isDrawn: isDrawn, visit.words)
-    return visit.page(body, title: run.title)
-  }
-
-  private func image(_ visit: Visit) async throws -> Response {
-    guard let svg = try await svg(of: runs.facts(of: visit.parameter("run")).state.plan) else {
-      throw HTTPError(.notFound, message: "Graphviz is not installed here.")
-    }
-    return .content(svg, type: "image/svg+xml").with(.contentSecurityPolicy, Self.documentPolicy)
-  }
-
-  private func svg(of plan: Plan) async -> String? {
-    await blocking { try? Graphviz.svg(PlanGraph(plan).dot) }
+    let view = try await runs.glance(at: visit.parameter("run"), for: visit)
+    let stream = Markup.address("run", view.run, "events", query: [("page", LivePage.graph.rawValue)])
+    return visit.page(
+      GraphPage.body(view), title: view.summary.identity.heading(view.summary.title), stream: (stream, 0))
   }
 }

@@ -38,6 +38,21 @@ import RunbookSystem
     return facts
   }
 
+  /// A view that is quick to get for a long run, because it starts from the snapshot. Unless somebody watches the run
+  /// already, it lacks what only the events tell.
+  func glance(at run: String, for visit: Visit) async throws -> RunView {
+    if let known = watched[run], SystemClock().now() < known.readAt + 60_000 {
+      return try await facts(of: run).view(for: visit)
+    }
+    var summary = try await store.summary(of: run)
+    let state = try await store.state(of: run)
+    summary.addDetails(of: state)
+    let context = RunView.Context(
+      summary: summary, decisions: [], timeline: RunTimeline(), liveProgress: LiveProgress(),
+      evidence: RunEvidence(), commands: commands, clock: visit.zone.clock, now: SystemClock().now())
+    return RunView(state, context, for: visit.reader(of: state), hasClocks: false)
+  }
+
   /// What the last run of a runbook has left half done, for somebody who is about to start another.
   func warning(for identity: RunIdentity, to guest: Invitations.Guest, but run: String? = nil) async
     -> String?

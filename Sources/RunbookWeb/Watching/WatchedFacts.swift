@@ -32,7 +32,10 @@ import RunbookSystem
   private var blackoutReadAt: Timestamp?
   /// Incremented on every change that may be visible.
   private var version = 0
-  private var drawn: [RunPage.Reader: (version: Int, at: Timestamp, parts: [String: Markup])] = [:]
+  private var drawn: [LivePage: [RunPage.Reader: (version: Int, at: Timestamp, parts: [String: Markup])]] = [:]
+  private(set) var log: LogIndex = LogIndex()
+  private var hasIncident: Bool = false
+  private var incidents: [ReportWords.Language: WatchedIncident] = [:]
   private var reading: Task<Void, any Error>?
   private(set) var readAt = Timestamp(milliseconds: 0)
 
@@ -58,18 +61,26 @@ import RunbookSystem
     try await task.value
   }
 
-  /// The parts of the run's page by their ids.
-  func parts(for reader: RunPage.Reader, hasClocks: Bool = true) -> [String: Markup] {
+  /// Brings "What happened" up to date for the overview. A run in which nothing has gone wrong is not read twice.
+  func readIncident(in language: ReportWords.Language) async throws {
+    guard hasIncident else { return }
+    let incident = incidents[language] ?? WatchedIncident(language, store: store)
+    incidents[language] = incident
+    if try await incident.read(upTo: event, of: state) { version += 1 }
+  }
+
+  /// The parts of a page by their ids.
+  func parts(of page: LivePage, for reader: RunPage.Reader, hasClocks: Bool = true) -> [String: Markup] {
     let now = clock.now()
-    if hasClocks, let known = drawn[reader], known.version == version,
+    if hasClocks, let known = drawn[page]?[reader], known.version == version,
       // Countdowns change without an event, so the cache of a driven run expires.
       summary.owner == nil || now.milliseconds - known.at.milliseconds < 5000,
       state.expiredQuestions(at: now) == state.expiredQuestions(at: known.at)
     {
       return known.parts
     }
-    let parts = RunPage.parts(view(for: reader, hasClocks: hasClocks))
-    if hasClocks { drawn[reader] = (version, now, parts) }
+    let parts = page.parts(view(for: reader, hasClocks: hasClocks))
+    if hasClocks { drawn[page, default: [:]][reader] = (version, now, parts) }
     return parts
   }
 
@@ -78,7 +89,8 @@ import RunbookSystem
   private func view(for reader: RunPage.Reader, hasClocks: Bool) -> RunView {
     let context = RunView.Context(
       summary: summary, decisions: decisions.all, timeline: timeline, liveProgress: liveProgress,
-      evidence: evidence, commands: commands, clock: reader.zone.clock, now: clock.now(), blackout: blackout)
+      evidence: evidence, commands: commands, clock: reader.zone.clock, now: clock.now(), blackout: blackout,
+      incident: incidents[reader.language]?.lines ?? [])
     return RunView(state, context, for: reader, hasClocks: hasClocks)
   }
 
@@ -93,6 +105,8 @@ import RunbookSystem
         decisions.take(stored.fact)
         timeline.take(stored.fact, state)
         liveProgress.take(stored.fact.event)
+        log.take(stored, state)
+        hasIncident = hasIncident || IncidentLine.isTrouble(stored.fact.event)
         if case .outputReceived(let key, let stream, let generation, let offset, let length) =
           stored.fact.event
         {

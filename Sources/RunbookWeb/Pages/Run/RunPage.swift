@@ -40,6 +40,7 @@ enum RunPage {
       "question": QuestionCards(view: view).markup,
       "trouble": DoubtCards(view: view).markup + FailureCards(view: view).markup
         + StillChangedCard(view: view).markup + LeftBehindCards(view: view).markup,
+      "happened": .panel(words("What happened", "Ce qui s'est passé"), IncidentList(view: view).markup),
       "actions": .panel("Actions", ActionList(view: view).markup),
       "timeline": .panel(words("Timeline", "Chronologie"), TimelineChart(view).markup),
       "steps": .panel(words("Steps", "Étapes"), StepGrid(view).markup),
@@ -67,7 +68,7 @@ enum RunPage {
     return """
       \(RunHeader.markup(state, current: .overview, words))\(alert)\(sections("result", "now"))
       <nav class="sections" aria-label="\(words("On this page", "Sur cette page"))">\(links)</nav>
-      <div class="columns"><div>\(sections("question", "trouble", "steps", "timeline", "results"))</div>
+      <div class="columns"><div>\(sections("question", "trouble", "happened", "steps", "timeline", "results"))</div>
       <div>\(sections("actions", "said", "inputs"))</div></div>
       """
   }

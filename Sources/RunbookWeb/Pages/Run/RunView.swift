@@ -17,6 +17,7 @@ struct RunView {
     var now: Timestamp
     /// Why its environment would refuse to let it continue.
     var blackout: Blackout?
+    var incident: [IncidentLine] = []
   }
 
   let state: RunState
