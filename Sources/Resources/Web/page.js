@@ -260,6 +260,8 @@
     document.addEventListener("visibilitychange", () => document.hidden ? leave() : watch());
     if (!document.hidden) watch();
   }
+  // A long graph opens at the step that matters now.
+  document.querySelector(".node:is(.failed, .inDoubt, .waiting, .running)")?.scrollIntoView({ block: "nearest" });
   const match = document.querySelector("pre#output mark");
   if (match) match.scrollIntoView({ block: "center" });
   else if (output && !new URLSearchParams(location.search).has("from")) output.scrollTop = output.scrollHeight;

@@ -94,7 +94,8 @@ struct RunLogPage {
     if let attempt = entry.key.flatMap({ state.attempts[$0]?.attempt }),
       attempt.number > 1 || attempt.purpose == .rollback
     {
-      notes.append(words.name(of: attempt))
+      let isRollback: Bool = attempt.purpose == .rollback
+      notes.append(isRollback ? words("rollback", "retour arrière") : words.name(of: attempt))
     }
     var (tone, stream): (String, String) = ("", "")
     switch entry.content {

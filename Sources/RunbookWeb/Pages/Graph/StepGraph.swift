@@ -7,16 +7,15 @@ import RunbookReport
 /// step when it is opened.
 struct StepGraph {
   private let view: RunView
-  private let progress: RunProgress
   private let rollouts: [Rollout]
 
   private static let mostNamed: Int = 4
   private var state: RunState { view.state }
+  private var progress: RunProgress { view.progress }
   private var words: ReportWords { view.words }
 
   init(_ view: RunView) {
     self.view = view
-    progress = RunProgress(view.state, view.picture)
     rollouts = Rollout.all(in: view.state)
   }
 
@@ -94,11 +93,15 @@ struct StepGraph {
       """
   }
 
-  /// The steps of a loop take turns, so the time from the first start of one to its last end says little.
+  /// For a step, that of its slowest task. The blocks in a loop take turns, so they have none.
   private func time(of id: Int, _ shown: ShownState) -> Markup? {
-    guard state.index.batchDepth(of: id) == 0,
-      let length = view.picture.nodes[id].length(now: view.context.now)
-    else { return nil }
+    let (picture, now): (NodePicture, Timestamp) = (view.picture.nodes[id], view.context.now)
+    let tasks: [TaskState] = picture.tasks.filter {
+      shown != .running || state.shown($0) == .running
+    }
+    let whole: Int? = state.index.batchDepth(of: id) == 0 ? picture.length(now: now) : nil
+    let slowest: Int? = tasks.compactMap { state.length(of: $0, now: now) }.max()
+    guard let length = state.index[id].children.isEmpty ? slowest : whole else { return nil }
     switch shown {
     case .running: return view.timer(since: view.context.now + -length)
     case .done, .failed: return "<span class=\"time\">\(DurationText.of(length))</span>"

@@ -43,6 +43,6 @@ struct IncidentList {
     let address: String = Markup.address(
       "run", view.run, "output",
       query: [("task", attempt.task.description), ("attempt", attempt.id)])
-    return " · <a href=\"\(address)\">\(view.words("output", "sortie"))</a>"
+    return " · <a href=\"\(address)\">\(view.words("Full output", "Sortie complète"))</a>"
   }
 }

@@ -22,6 +22,7 @@ struct RunView {
 
   let state: RunState
   let picture: RunPicture
+  let progress: RunProgress
   let context: Context
   let situation: RunSituation
   let failures: [FailureRow]
@@ -46,6 +47,7 @@ struct RunView {
     }
     self.state = state
     picture = RunPicture(state)
+    progress = RunProgress(state, picture)
     failures = situation.failureRows(state)
     self.context = context
     words = ReportWords(reader.language)
@@ -67,7 +69,14 @@ struct RunView {
   }
 
   func picture(of step: StepPath) -> NodePicture? {
-    state.index.node(of: step).map { picture.nodes[$0] }
+    state.index.node(of: step).map(picture(ofNode:))
+  }
+
+  /// It is done only if none of its batches or items is still to come.
+  func picture(ofNode id: Int) -> NodePicture {
+    var node = picture.nodes[id]
+    node.state = progress.states[id]
+    return node
   }
 
   /// The step's title, or else its path.

@@ -6,8 +6,6 @@ import RunbookReport
 struct StepGrid {
   private let view: RunView
   private let cells: TaskCells
-  /// By node.
-  private let states: [ShownState]
   /// Nil for the machine that runs the engine. Empty if there are too many hosts.
   private let columns: [String?]
 
@@ -17,7 +15,6 @@ struct StepGrid {
   init(_ view: RunView) {
     self.view = view
     cells = TaskCells(view: view)
-    states = RunProgress(view.state, view.picture).states
     let state = view.state
     let steps = state.index.steps.filter { view.picture(of: $0.path)?.state != .leftOut }
     let used = Set(Set(steps.compactMap(\.group)).flatMap { state.members(of: $0, at: nil) })
@@ -42,18 +39,12 @@ struct StepGrid {
   private func rows(in id: Int) -> [Markup] {
     state.index[id].children.map { child in
       guard case .step(let step) = state.index[child].kind else { return scope(child) }
-      return row(step, picture(of: child))
+      return row(step, view.picture(ofNode: child))
     }
   }
 
-  private func picture(of id: Int) -> NodePicture {
-    var picture = view.picture.nodes[id]
-    picture.state = states[id]
-    return picture
-  }
-
   private func scope(_ id: Int) -> Markup {
-    let (node, picture) = (state.index[id], self.picture(of: id))
+    let (node, picture) = (state.index[id], view.picture(ofNode: id))
     var facts = words.count(picture.stepCount, "step")
     if picture.isQuiet, let length = picture.length(now: view.context.now) {
       facts += " · " + DurationText.of(length)
