@@ -52,7 +52,9 @@ struct Shelves {
         keepNewest()
         if found.last?.number ?? .max > shelf.newest { break }
       }
-      found += try labels?.marks(on: shelf.number, query, before: before) ?? marks(on: shelf, query, before: before)
+      found +=
+        try labels?.marks(on: shelf.number, query, before: before)
+        ?? marks(on: shelf, query, before: before)
     }
     keepNewest()
     return found
@@ -169,7 +171,9 @@ struct Shelves {
   }
 
   /// Newest first, until `take` returns false.
-  private func forEachLoose(before: Int, and others: [Int] = [], _ take: (Int, RunSummary) -> Bool) throws {
+  private func forEachLoose(before: Int, and others: [Int] = [], _ take: (Int, RunSummary) -> Bool)
+    throws
+  {
     let numbers = try db.all("SELECT run FROM summary" + (exist ? " WHERE shelf = 0" : "")) {
       try $0.int(0)
     }

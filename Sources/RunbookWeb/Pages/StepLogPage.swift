@@ -26,16 +26,27 @@ struct StepLogPage {
     }.filter { $0.end.kept > 0 }
     // Their output is the cause of a failure, so it comes first.
     let failed = tasks.filter { !state.shown($0).isSuccess }
-      .map { (task: $0, text: FailedChecks.output(of: $0.undo == .none ? $0.lastAnswers : $0.undoAnswers)) }
+      .map {
+        (
+          task: $0,
+          text: FailedChecks.output(of: $0.undo == .none ? $0.lastAnswers : $0.undoAnswers)
+        )
+      }
       .filter { !$0.text.isEmpty }
     for (task, text) in failed.prefix(Limits.failureCards) {
       let printed = text.dropLast().split(separator: 0x0A, omittingEmptySubsequences: false)
-      let prefix: Markup = "<span class=\"bad\">\(state.hostName(task.id)) · \(words("check", "contrôle")) |</span> "
-      lines += printed.prefix(Self.mostCheckLines).map { "\(prefix)\(ColouredText(String(decoding: $0, as: UTF8.self)).markup)\n" }
-      if printed.count > Self.mostCheckLines { lines.append("\(prefix)\(view.outputLink(task.id))\n") }
+      let prefix: Markup =
+        "<span class=\"bad\">\(state.hostName(task.id)) · \(words("check", "contrôle")) |</span> "
+      lines += printed.prefix(Self.mostCheckLines).map {
+        "\(prefix)\(ColouredText(String(decoding: $0, as: UTF8.self)).markup)\n"
+      }
+      if printed.count > Self.mostCheckLines {
+        lines.append("\(prefix)\(view.outputLink(task.id))\n")
+      }
     }
     if case let rest = failed.count - Limits.failureCards, rest > 0 {
-      lines.append("\(words("and \(rest) more failed checks", "et \(rest) autres contrôles en échec"))\n")
+      lines.append(
+        "\(words("and \(rest) more failed checks", "et \(rest) autres contrôles en échec"))\n")
     }
     let streams = all.prefix(Limits.stepLogStreams)
     let share = Limits.stepLogBytes / max(streams.count, 1)

@@ -15,7 +15,8 @@ import RunbookReport
   private func log(_ visit: Visit) async throws -> Response {
     let run = try await runs.facts(of: visit.parameter("run"))
     if visit.query["step"] == nil {
-      return try await visit.page(RunLogPage(run, for: visit, reading: runs.store).body, title: run.title)
+      return try await visit.page(
+        RunLogPage(run, for: visit, reading: runs.store).body, title: run.title)
     }
     let view = run.view(for: visit)
     guard let step = visit.query["step"].flatMap(view.state.index.step) else {

@@ -84,8 +84,10 @@ import RunbookSystem
 
   private func graph(_ visit: Visit) async throws -> Response {
     let view = try await runs.glance(at: visit.parameter("run"), for: visit)
-    let stream = Markup.address("run", view.run, "events", query: [("page", LivePage.graph.rawValue)])
+    let stream = Markup.address(
+      "run", view.run, "events", query: [("page", LivePage.graph.rawValue)])
     return visit.page(
-      GraphPage.body(view), title: view.summary.identity.heading(view.summary.title), stream: (stream, 0))
+      GraphPage.body(view), title: view.summary.identity.heading(view.summary.title),
+      stream: (stream, 0))
   }
 }

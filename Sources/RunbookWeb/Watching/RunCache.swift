@@ -49,7 +49,8 @@ import RunbookSystem
     summary.addDetails(of: state)
     let context = RunView.Context(
       summary: summary, decisions: [], timeline: RunTimeline(), liveProgress: LiveProgress(),
-      evidence: RunEvidence(), commands: commands, clock: visit.zone.clock, now: SystemClock().now())
+      evidence: RunEvidence(), commands: commands, clock: visit.zone.clock, now: SystemClock().now()
+    )
     return RunView(state, context, for: visit.reader(of: state), hasClocks: false)
   }
 

@@ -40,7 +40,8 @@ enum RunPage {
       "question": QuestionCards(view: view).markup,
       "trouble": DoubtCards(view: view).markup + FailureCards(view: view).markup
         + StillChangedCard(view: view).markup + LeftBehindCards(view: view).markup,
-      "happened": .panel(words("What happened", "Ce qui s'est passé"), IncidentList(view: view).markup),
+      "happened": .panel(
+        words("What happened", "Ce qui s'est passé"), IncidentList(view: view).markup),
       "actions": .panel("Actions", ActionList(view: view).markup),
       "timeline": .panel(words("Timeline", "Chronologie"), TimelineChart(view).markup),
       "steps": .panel(words("Steps", "Étapes"), StepGrid(view).markup),
