@@ -61,7 +61,7 @@ class Starting(ServedTest):
                 db.execute("INSERT INTO run SELECT ?, ?, x'', x'', x'', x'', x''", (n, f"r{n}"))
                 db.execute("INSERT INTO head VALUES (?, 1, 1, x'')", (n,))
                 db.execute("INSERT INTO event VALUES (?, 1, 1, x'', NULL, x'')", (n,))
-                row = "?, 'other', NULL, 'a', 'b', 0, 1, 1, 'closed', NULL, 0"
+                row = "?, 'other', NULL, 'a', 'b', 0, 1, 1, 'closed', NULL, 0, 0"
                 db.execute(f"INSERT INTO summary VALUES ({row})", (n,))
         metrics = self.ada.send("GET", "/metrics").text
         self.assertIn('reprise_last_success_timestamp_seconds{runbook="greet"}', metrics)
