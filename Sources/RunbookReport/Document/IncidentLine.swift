@@ -10,6 +10,8 @@ package struct IncidentLine: Equatable, Sendable {
   package let time: Timestamp
   package let state: ShownState?
   package let text: String
+  /// The person whom the text names, as the journal has them.
+  package let by: String?
   package let details: [Detail]
   /// The attempt whose output shows the cause.
   package let key: AttemptKey?
@@ -27,7 +29,7 @@ package struct IncidentLine: Equatable, Sendable {
       }
       return IncidentLine(
         time: entry.first.time, state: entry.first.state,
-        text: String(entry.text(words).trimmingPrefix("❌ ")),
+        text: String(entry.text(words).trimmingPrefix("❌ ")), by: entry.first.by,
         details: entry.first.details(words).map { Detail(label: $0.label, text: $0.text) } + output,
         key: entry.first.key)
     }

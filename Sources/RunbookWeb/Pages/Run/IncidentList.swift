@@ -24,6 +24,7 @@ struct IncidentList {
   }
 
   private func item(_ line: IncidentLine) -> Markup {
+    let text: String = line.by.map { line.text.replacing($0, with: view.person($0)) } ?? line.text
     let sign: Markup? = line.state.map { Markup.sign($0, view.words) }
     let details: [(term: String, value: Markup)] = line.details.indices.map { position in
       let detail: IncidentLine.Detail = line.details[position]
@@ -32,7 +33,7 @@ struct IncidentList {
     }
     return """
       <li><time>\(view.context.clock.time(line.time))</time>\(sign)\
-      <div><p>\(line.text)\(outputLink(line))</p>\(Markup.definitions(details))</div></li>
+      <div><p>\(text)\(outputLink(line))</p>\(Markup.definitions(details))</div></li>
       """
   }
 
