@@ -6,10 +6,11 @@ import RunbookCore
 struct NotableFacts: Sendable {
   private(set) var facts: [Fact] = []
   /// Whether the run has a story to tell.
-  private(set) var hasTrouble: Bool = false
+  let hasTrouble: Bool
   private var steps: Set<StepPath> = []
 
   init(_ all: [Fact]) {
+    hasTrouble = all.contains { Self.isTrouble($0.event) }
     for fact in all { mark(fact.event) }
     var keys: Set<AttemptKey> = []
     for fact in all {
@@ -29,24 +30,26 @@ struct NotableFacts: Sendable {
     }
   }
 
+  static func isTrouble(_ event: Event) -> Bool {
+    switch event {
+    case .taskEnded(_, .failed), .rollbackTaskEnded(_, .failed), .retryScheduled, .doubtRaised,
+      .stepFailed, .adopted, .hostGivenUp, .hostAbandoned, .rewindStarted, .rollbackStarted,
+      .denied, .ownerLeft(.drifted), .cancelRequested, .annotated:
+      true
+    case .runStarted(let run): run.reason != nil
+    case .retired(_, let meaning): meaning.contains(where: isTrouble)
+    default: false
+    }
+  }
+
   private mutating func mark(_ event: Event) {
     switch event {
-    case .taskEnded(let id, .failed), .rollbackTaskEnded(let id, .failed),
-      .retryScheduled(let id, _, _), .doubtRaised(let id, _):
+    case .taskEnded(let id, .failed), .rollbackTaskEnded(let id, _), .retryScheduled(let id, _, _),
+      .doubtRaised(let id, _):
       steps.insert(id.step)
-      hasTrouble = true
-    case .rollbackTaskEnded(let id, _): steps.insert(id.step)
-    case .stepFailed(let step, _):
-      steps.insert(step.path)
-      hasTrouble = true
-    case .adopted(let adoption):
-      // An attempt may begin under one name, and fail under another.
-      steps.formUnion(adoption.renamed.keys)
-      hasTrouble = true
-    case .hostGivenUp, .hostAbandoned, .rewindStarted, .rollbackStarted, .denied,
-      .ownerLeft(.drifted), .cancelRequested, .annotated:
-      hasTrouble = true
-    case .runStarted(let run) where run.reason != nil: hasTrouble = true
+    case .stepFailed(let step, _): steps.insert(step.path)
+    // An attempt may begin under one name, and fail under another.
+    case .adopted(let adoption): steps.formUnion(adoption.renamed.keys)
     case .retired(_, let meaning): for event in meaning { mark(event) }
     default: break
     }

@@ -39,12 +39,12 @@ struct StepGrid {
   private func rows(in id: Int) -> [Markup] {
     state.index[id].children.map { child in
       guard case .step(let step) = state.index[child].kind else { return scope(child) }
-      return row(step, view.picture.nodes[child])
+      return row(step, view.picture(ofNode: child))
     }
   }
 
   private func scope(_ id: Int) -> Markup {
-    let (node, picture) = (state.index[id], view.picture.nodes[id])
+    let (node, picture) = (state.index[id], view.picture(ofNode: id))
     var facts = words.count(picture.stepCount, "step")
     if picture.isQuiet, let length = picture.length(now: view.context.now) {
       facts += " · " + DurationText.of(length)
