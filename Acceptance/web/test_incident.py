@@ -117,6 +117,7 @@ class IncidentTests(ServedTest):
                 "- **Its rollback has failed**: upgrade (b)",
                 "- **Not undone**: silence",
                 "- **Not undone**: upgrade (b)",
+                f"- **How to go on**: `reprise show {self.place.runs()[0]['run']}`",
             ],
         )
 
@@ -132,7 +133,9 @@ class IncidentTests(ServedTest):
         for view in (parts["What people did"], self.place.reprise("history", "job")):
             self.assertIn("earlier work kept, not undone: firewall and reload, by ", view)
             self.assertIn("input corrected, by ", view)
-        self.assertIn("and not repeated**: firewall\n", parts["What remains"])
+        self.assertIn(
+            "and not repeated**: firewall\n  - old value of $port: `443`\n- ", parts["What remains"]
+        )
         self.assertIn("the earlier attempt was not undone**: reload", parts["What remains"])
 
     def test_the_report_credits_no_host_with_the_items_of_another(self):
@@ -267,6 +270,84 @@ class IncidentTests(ServedTest):
         parts = self.report()
         self.assertIn("healthy on web-2: left for later with --limit", parts["What people did"])
         self.assertIn("**Still failed**: healthy (web-2)", parts["What remains"])
+
+    def test_a_host_that_a_limit_leaves_out_is_nowhere_called_retried(self):
+        run = self.fail_at_the_second_of_five_hosts()
+        screen = self.place.reprise("resume", run, "--limit", "web-3", status=75)
+        self.assertRegex(screen, "healthy.*web-2.*: left for later with --limit")
+        self.assertNotIn("retried", screen)
+        decisions = json.loads(self.place.reprise("report", run, "--format=json"))["decisions"]
+        self.assertEqual([(d["decision"], d["host"]) for d in decisions], [("deferred", "web-2")])
+        self.place.serve()
+        page = words(self.place.invite("ada").send("GET", f"/run/{run}"))
+        self.assertIn("left for later healthy", page)
+        self.assertNotIn("retried", page)
+
+    def test_the_end_of_a_limit_is_no_detachment(self):
+        run = self.fail_at_the_second_of_five_hosts()
+        self.place.reprise("resume", run, "--limit", "web-3", status=75)
+        for view in (self.report()["What happened"], self.place.reprise("history", run)):
+            self.assertIn("stopped: the hosts outside --limit are pending", view)
+            self.assertNotIn("stopped: detached", view)
+
+    def test_the_table_of_tests_has_the_error_of_a_failed_check(self):
+        self.place.write("job", f"step healthy {{ {HEALTH} }}")
+        self.place.reprise("run", "job", status=1)
+        self.assertRegex(self.report()["Tests"], "❌.*replication: BROKEN")
+
+    def test_a_denied_question_waits_for_nobody(self):
+        self.place.write("job", 'step sure { confirm "Drop the tables?" }')
+        self.place.reprise("run", "job", status=75)
+        self.place.reprise("approve", "job", "sure", "--deny")
+        self.assertIn("| ❌ denied by ", self.report()["What was done"])
+        self.place.reprise("resume", "job", status=75)
+        self.assertIn("| ? waiting for a person |", self.report()["What was done"])
+
+    def test_a_closed_run_has_no_open_question(self):
+        self.place.write("job", 'step sure { confirm "Drop the tables?" }')
+        self.place.reprise("run", "job", status=75)
+        self.assertIn("\n? sure", self.place.reprise("show", "job"))
+        self.place.reprise("close", "job")
+        self.assertIn("\n· sure", self.place.reprise("show", "job"))
+        self.assertNotIn("How to go on", self.place.reprise("report", "job"))
+
+    def test_the_report_of_an_unfinished_run_says_how_to_go_on(self):
+        run = self.fail_at_the_second_of_five_hosts()
+        last = self.report()["What remains"].splitlines()[-1]
+        self.assertEqual(last, f"- **How to go on**: `reprise show {run}`")
+
+    def test_the_timeline_ends_with_a_partial_rollback(self):
+        self.place.write(
+            "job",
+            f"""step migrate {{ run `true` no rollback "compatible" }}
+            step install {{ run `true` rollback `true` }} step healthy {{ {HEALTH} }}""",
+        )
+        self.place.reprise("run", "job", status=1)
+        self.place.reprise("rollback", "job", "--yes")
+        self.assertRegex(self.report()["What happened"], r": run partly rolled back\Z")
+
+    def test_the_table_counts_the_attempts_before_a_rewind(self):
+        self.place.write("job", DEPLOY)
+        self.place.reprise("run", "job", status=1)
+        self.place.reprise("resume", "job", "--rewind", "--input", "pages=7", "--yes")
+        table = self.report()["What was done"]
+        self.assertRegex(table, r"\| prepare \|.*\| 1 \|\n\| start \|.*\| 2 \|\Z")
+
+    def test_an_output_names_all_the_hosts_that_have_printed_it(self):
+        self.place.write(
+            "job",
+            self.inventory("a", "b")
+            + """step same on web { run `test -e $host.1 || { touch $host.1; echo full; false; }`
+              retry 2 every 1ms rollback anytime `true` }
+            step alike on web { run `test -e $host.2 || { touch $host.2; echo "no $host"; false; }`
+              retry 2 every 1ms rollback anytime `true` }""".replace(
+                "$host.", f"{self.place.directory}/$host."
+            ),
+        )
+        self.place.reprise("run", "job")
+        failed = self.report()["What failed"]
+        self.assertIn("output (a and b): `full`", failed)
+        self.assertRegex(failed, r"output \((a; similar on b\): `no a`|b; similar on a\): `no b`)")
 
     def test_the_id_and_the_link_of_an_archived_run_lead_to_it(self):
         self.place.write("job", 'step act { run `echo acted` no rollback "harmless" }')

@@ -44,7 +44,7 @@ struct FailureSection {
       let rows: [HistoryRow] = zip(entry.rows, works).filter { !isFailed || !standing.contains($1) }
         .map(\.0)
       if isFailed { standing.subtract(works) }
-      if !rows.isEmpty { entries.append(Incident.Entry(rows: rows, output: entry.output)) }
+      if !rows.isEmpty { entries.append(Incident.Entry(rows: rows, tails: incident.tails)) }
     }
     return entries.reversed()
   }

@@ -11,12 +11,24 @@ struct Incident {
     let rows: [HistoryRow]
     /// The last lines that one of the failed actions has printed, and its host.
     let output: (host: String?, lines: [String])?
+    /// The hosts whose actions have printed exactly those lines.
+    let hostsWithOutput: [String]
+
+    init(rows: [HistoryRow], tails: [AttemptKey: [String]]) {
+      let outputs: [(host: String?, lines: [String])] = rows.compactMap { row in
+        row.key.flatMap { tails[$0] }.map { (host: row.host, lines: $0) }
+      }
+      (self.rows, output) = (rows, outputs.first)
+      hostsWithOutput =
+        outputs.filter { $0.lines == outputs[0].lines }.compactMap { $0.host }.withoutRepeats
+    }
 
     var first: HistoryRow { rows[0] }
     var isFailure: Bool { first.state == .failed && first.kind != .event }
   }
 
   let entries: [Entry]
+  let tails: [AttemptKey: [String]]
 
   /// - Parameter tails: the last lines of failed attempts.
   init(_ history: [HistoryRow], tails: [AttemptKey: [String]]) {
@@ -43,13 +55,8 @@ struct Incident {
       }
       told.append((Likeness(row, stage: [period, turn], output: output), row))
     }
-    entries = ReportPage.grouped(told, by: \.key).map { alike in
-      let rows: [HistoryRow] = alike.map(\.row)
-      let output = rows.lazy.compactMap { row in
-        row.key.flatMap { tails[$0] }.map { (host: row.host, lines: $0) }
-      }
-      return Entry(rows: rows, output: output.first)
-    }
+    entries = ReportPage.grouped(told, by: \.key).map { Entry(rows: $0.map(\.row), tails: tails) }
+    self.tails = tails
   }
 
   /// The line without numbers and the host's name.

@@ -27,7 +27,7 @@ struct IncidentText {
 
   /// What was asked, found and printed, or what was corrected.
   func details(_ entry: Incident.Entry) -> [ReportBlock.Item] {
-    let host: String = entry.rows.count > 1 ? entry.output?.host.map { " (\($0))" } ?? "" : ""
+    let host: String = hostsOfOutput(entry)
     let output = (entry.output?.lines ?? []).map {
       (label: words("output", "sortie") + host, text: $0)
     }
@@ -36,6 +36,21 @@ struct IncidentText {
       ReportBlock.Item(name: $0.label, value: $0.text, isCode: true)
     }
       + rest(all.count - Self.mostDetails)
+  }
+
+  /// ` (db-1 and db-2; similar on db-3)`. The outputs of one entry may differ in numbers and in the host's name.
+  private func hostsOfOutput(_ entry: Incident.Entry) -> String {
+    guard entry.rows.count > 1, !entry.hostsWithOutput.isEmpty else { return "" }
+    func names(_ hosts: [String]) -> String {
+      words.list(document.state.inInventoryOrder(hosts) { $0 })
+    }
+    let same: Set<String> = Set(entry.hostsWithOutput)
+    let others: [String] = entry.rows.compactMap(\.host).withoutRepeats.filter {
+      !same.contains($0)
+    }
+    let similar: String =
+      others.isEmpty ? "" : words("; similar on ", " ; semblable sur ") + names(others)
+    return " (\(names(entry.hostsWithOutput))\(similar))"
   }
 
   /// Says how many items are left out, and which command has them.

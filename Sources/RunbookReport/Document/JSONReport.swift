@@ -58,7 +58,7 @@ package enum JSONReport {
       json.object {
         $0.name(row.task)
         $0.fields(
-          ("title", row.title), ("state", word(row.isUnchanged ? .done : row.state)), ("text", words.state(row.state)),
+          ("title", row.title), ("state", word(row.isUnchanged ? .done : row.state)), ("text", words.state(of: row)),
           ("started", row.started?.rfc3339), ("ended", row.ended?.rfc3339),
           ("durationMilliseconds", row.length), ("attempts", row.attempts),
           ("exitStatus", row.exitStatus), ("rollback", row.undo.map(word)),

@@ -8,9 +8,14 @@ struct NotableFacts: Sendable {
   /// Whether the run has a story to tell.
   private(set) var hasTrouble: Bool = false
   private var steps: Set<StepPath> = []
+  /// The tasks in flight under an owner with `--limit`. They tell whether it has detached or has reached the limit.
+  private var limitedWork: Set<TaskID>?
 
   init(_ all: [Fact]) {
-    for fact in all { mark(fact.event) }
+    for fact in all {
+      mark(fact.event)
+      markLimitedWork(fact.event)
+    }
     var keys: Set<AttemptKey> = []
     for fact in all {
       switch fact.event {
@@ -26,6 +31,16 @@ struct NotableFacts: Sendable {
       default: break
       }
       facts.append(fact)
+    }
+  }
+
+  private mutating func markLimitedWork(_ event: Event) {
+    switch event {
+    case .ownerTook(_, _, _, let only, _): limitedWork = only == nil ? nil : []
+    case .attemptStarted(let id, _): limitedWork?.insert(id)
+    case .taskEnded(let id, _), .rollbackTaskEnded(let id, _): limitedWork?.remove(id)
+    case .ownerLeft(.detached): steps.formUnion((limitedWork ?? []).map(\.step))
+    default: break
     }
   }
 

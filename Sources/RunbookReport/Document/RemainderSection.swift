@@ -5,6 +5,7 @@ struct RemainderSection {
   private typealias Item = ReportBlock.Item
 
   let document: RunDocument
+  let incident: Incident
   let words: ReportWords
 
   private static let mostSteps: Int = 20
@@ -14,8 +15,17 @@ struct RemainderSection {
   private var changed: StillChanged { document.situation.stillChanged }
 
   var items: [ReportBlock.Item] {
-    let parts: [[Item]] = [unresolved, questions, owed, notUndone, inPlace, notRun]
+    let parts: [[Item]] = [unresolved, questions, owed, notUndone, inPlace, notRun, wayOn]
     return Array(parts.joined())
+  }
+
+  /// The command that says what can be done now, which may have changed since the report was written.
+  private var wayOn: [Item] {
+    guard document.outcome?.isFinal != true, document.description.notStarted == nil else {
+      return []
+    }
+    let command: String = Commands().show(state.runID)
+    return [Item(name: words("How to go on", "Pour continuer"), value: command, isCode: true)]
   }
 
   private var unresolved: [Item] {
@@ -61,21 +71,40 @@ struct RemainderSection {
       (words("Not undone yet", "Pas encore défait"), changed.temporary),
       (words("Not applied yet", "Pas encore appliqué"), changed.unapplied),
       (words("Perhaps left half done", "Peut-être laissé à moitié fait"), changed.dropped),
-      (
-        words(
-          "From before the correction, and not repeated", "Antérieur à la correction, et non refait"
-        ),
-        changed.outdated.filter { !hasRunAgain($0) }
-      ),
-      (
-        words(
-          "Ran again after the correction, but the earlier attempt was not undone",
-          "Refait après la correction, sans que l'essai précédent soit défait"),
-        changed.outdated.filter(hasRunAgain)
-      ),
-      (words("Undone across two versions", "Défait entre deux versions"), changed.mixed),
     ]
-    return kinds.flatMap { list($0.label, $0.ids) }
+    var items: [Item] = kinds.flatMap { list($0.label, $0.ids) }
+    items += list(
+      words(
+        "From before the correction, and not repeated", "Antérieur à la correction, et non refait"),
+      changed.outdated.filter { !hasRunAgain($0) }, details: oldValues)
+    items += list(
+      words(
+        "Ran again after the correction, but the earlier attempt was not undone",
+        "Refait après la correction, sans que l'essai précédent soit défait"),
+      changed.outdated.filter(hasRunAgain))
+    return items
+      + list(words("Undone across two versions", "Défait entre deux versions"), changed.mixed)
+  }
+
+  /// What the tasks of one step have run with: of each value, what the first correction after their start has replaced.
+  private func oldValues(of ids: [TaskID]) -> [Item] {
+    let corrections: [HistoryRow] = incident.entries.flatMap(\.rows).filter { !$0.changes.isEmpty }
+    let starts: [Timestamp] = ids.compactMap { id in
+      state.tasks[id].flatMap { state.lastForwardAttempt(of: $0)?.startedAt }
+    }
+    let firsts: Set<Int> = Set(
+      starts.compactMap { start in corrections.firstIndex { start < $0.time } })
+    let replaced: [HistoryRow.Change] = firsts.sorted().flatMap { first -> [HistoryRow.Change] in
+      let own: [HistoryRow.Change] = corrections[first...].flatMap(\.changes).filter {
+        $0.steps.contains(ids[0].step)
+      }
+      return ReportPage.grouped(own, by: \.name).map { $0[0] }
+    }
+    return replaced.withoutRepeats.filter { $0.before != nil && $0.before != $0.after }.map {
+      Item(
+        name: words("old value of ", "ancienne valeur de ") + $0.name, value: $0.oldText(words),
+        isCode: true)
+    }
   }
 
   private var notUndone: [Item] {
@@ -149,7 +178,10 @@ struct RemainderSection {
   }
 
   /// An item for each step: `drain “Take out of the balancer” (web-2)`.
-  private func list(_ label: String, _ ids: [TaskID], because reason: String? = nil) -> [Item] {
+  private func list(
+    _ label: String, _ ids: [TaskID], because reason: String? = nil,
+    details: ([TaskID]) -> [Item] = { _ in [] }
+  ) -> [Item] {
     let steps: [[TaskID]] = ReportPage.grouped(ids, by: \.step)
     var items: [Item] = steps.prefix(Self.mostSteps).map { tasks in
       let places: [String] = ReportPage.byItems(tasks) {
@@ -167,7 +199,8 @@ struct RemainderSection {
       let remark: String = reason.map { words.colon + " " + $0 } ?? ""
       return Item(
         name: label,
-        value: document.name(of: tasks[0].step, words) + places.joined(separator: ";") + remark)
+        value: document.name(of: tasks[0].step, words) + places.joined(separator: ";") + remark,
+        details: details(tasks))
     }
     let rest: [StepPath] = steps.dropFirst(Self.mostSteps).map { $0[0].step }
     if !rest.isEmpty {

@@ -67,7 +67,7 @@ struct ReportPage {
       words("What people did", "Décisions"), story.decisions(incident),
       orElse: failures.isEmpty ? nil : words("Nobody has intervened.", "Personne n'est intervenu."))
     add(
-      words("What remains", "Ce qui reste"), RemainderSection(document: document, words: words).items,
+      words("What remains", "Ce qui reste"), RemainderSection(document: document, incident: incident, words: words).items,
       orElse: document.isTroubled && document.outcome?.isFinal == true ? words("Nothing.", "Rien.") : nil)
     add(words("What happened", "Ce qui s'est passé"), .items(story.timeline(incident)))
     add(words("Results", "Constats"), .items(results))
@@ -223,7 +223,8 @@ struct ReportPage {
       Self.grouped(tasks, by: Ending.init).flatMap { Self.byItems($0) { ($0.task.host, $0.items) } }.map { tasks in
         let row = tasks[0]
         let start = tasks.compactMap(\.started).min()
-        let (fewest, attempts) = (tasks.map(\.attempts).min() ?? 0, tasks.map(\.attempts).max() ?? 0)
+        let counts: [Int] = tasks.map { $0.attempts + $0.forgottenAttempts }
+        let (fewest, attempts) = (counts.min() ?? 0, counts.max() ?? 0)
         let items = tasks.map(\.items).filter { !$0.isEmpty }.withoutRepeats.map(ItemText.label)
         let name = row.task.step + (items.isEmpty ? "" : " " + words.list(items, most: 20))
         return [
@@ -242,10 +243,11 @@ struct ReportPage {
     let state: RunDocument.RowState
     let undo: RunDocument.RowState?
     let hasRemainder: Bool
+    let deniedBy: String?
     let outputNotKept: String?
 
     init(_ row: RunDocument.TaskRow) {
-      (state, undo, hasRemainder) = (row.state, row.undo, row.hasRemainder)
+      (state, undo, hasRemainder, deniedBy) = (row.state, row.undo, row.hasRemainder, row.deniedBy)
       outputNotKept = row.outputNotKept > 0 ? Words.size(row.outputNotKept) : nil
     }
   }
@@ -319,12 +321,12 @@ struct ReportPage {
         + (rest > 0 ? words(" and \(rest) more", " et \(rest) autres") : ""))
   }
 
-  /// The first line of each answer, without duplicates. That of a failed check may be a healthy one, so it says if more follows.
+  /// The first line of each answer, without duplicates. If checks have failed, only their excerpts, since a first line may be a healthy one.
   private func found(_ answers: [RunDocument.CheckRow]) -> ReportBlock.Cell {
-    let lines: [String] = Self.grouped(answers) { words.found($0) }.map { alike in
-      let isCut: Bool = alike.contains { $0.answer != .holds && $0.stage != .unless && $0.found.utf8.split(separator: 0x0A).count > 1 }
-      return words.found(alike[0]) + (isCut ? " …" : "")
-    }
+    let failed: [RunDocument.CheckRow] = answers.filter { $0.excerpt != nil }
+    let lines: [String] = (failed.isEmpty ? answers : failed).map { (answer: RunDocument.CheckRow) -> String in
+      answer.excerpt?.markedLines.unlessEmpty?.joined(separator: " ⏎ ") ?? words.found(answer)
+    }.withoutRepeats
     return .init(lines.filter { !$0.isEmpty }.joined(separator: "; "))
   }
 
@@ -337,6 +339,7 @@ struct ReportPage {
 
   private func tone(_ row: RunDocument.TaskRow) -> Tone {
     if row.undo != nil { return .attention }
+    if row.deniedBy != nil { return .bad }
     switch row.state {
     case .done, .byCheck, .accepted: return .good
     case .satisfied, .leftOut, .toCome, .notReached: return .quiet

@@ -40,9 +40,13 @@ package struct ReportWords: Sendable {
     }
   }
 
+  func state(of row: RunDocument.TaskRow) -> String {
+    row.deniedBy.map { self("❌ denied by \($0)", "❌ refusé par \($0)") } ?? state(row.state)
+  }
+
   /// The state of a task, including its rollback and any output that was not kept.
   func whole(_ row: RunDocument.TaskRow) -> String {
-    var text = state(row.state)
+    var text = state(of: row)
     if row.undo == .leftOut {
       text += self("; not undone: rollback skipped", " ; non défait : retour arrière ignoré")
     } else if row.hasRemainder, row.undo == .done {
@@ -223,6 +227,7 @@ package struct ReportWords: Sendable {
     case .rerun: self("reran", "relancé")
     case .rollbackSkipped: self("skipped the rollback of", "ignoré le retour arrière de")
     case .reopened: self("retried", "réessayé")
+    case .deferred: self("left for later", "remis à plus tard")
     case .stopped: self("stopped the run", "arrêté l'exécution")
     case .cancelled: self("cancelled the run", "annulé l'exécution")
     case .closed: self("closed the run", "clos l'exécution définitivement")

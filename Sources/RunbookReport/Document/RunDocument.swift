@@ -26,6 +26,10 @@ package struct RunDocument: Sendable {
     package var isUnchanged: Bool = false
     /// The step moved to another host after this attempt, so the row is not the step's result.
     var hasMovedAway: Bool = false
+    /// Who has denied its question, unless it has been asked again since.
+    var deniedBy: String?
+    /// The attempts that a rewind or a correction has taken out of `attempts`.
+    var forgottenAttempts: Int = 0
   }
 
   package enum RowState: Hashable, Sendable {
@@ -54,6 +58,8 @@ package struct RunDocument: Sendable {
     package var status: Int
     /// The beginning of the check's output.
     package var found: String
+    /// Nil unless the check has failed.
+    var excerpt: CheckExcerpt?
   }
 
   package struct OutputRow: Sendable {
@@ -73,6 +79,8 @@ package struct RunDocument: Sendable {
       /// The comment names the steps that it went back to.
       case rewound
       case rechecked
+      /// A resume with `--limit` has left the failed task for later.
+      case deferred
       /// The comment is the host.
       case hostAbandoned
       /// The comment is the name of the safeguard.
@@ -91,6 +99,8 @@ package struct RunDocument: Sendable {
     package private(set) var owners = 0
     /// The operator who has just taken over the run.
     private var cameFor: String?
+    /// The hosts of the owner's `--limit`.
+    private var limit: Set<String>?
 
     package init() {}
 
@@ -104,8 +114,9 @@ package struct RunDocument: Sendable {
       let by = cameFor
       if case .locksTaken = fact.event {} else { cameFor = nil }
       switch fact.event {
-      case .ownerTook(_, _, let name, _, _):
+      case .ownerTook(_, _, let name, let only, _):
         owners += 1
+        limit = only.map { Set($0) }
         cameFor = name
       case .rollbackStarted(let scope):
         if scope == Instance(""), let by { decide(.rolledBack, nil, by) }
@@ -121,7 +132,9 @@ package struct RunDocument: Sendable {
       case .doubtSettled(let id, .accept, let by): decide(.accepted, id, by.rawValue)
       case .doubtSettled(let id, .rerun, let by): decide(.rerun, id, by.rawValue)
       case .rollbackSkipped(let id, let by): decide(.rollbackSkipped, id, by)
-      case .taskReopened(let id, let by): decide(.reopened, id, by)
+      case .taskReopened(let id, let by):
+        let isDeferred: Bool = id.host.map { limit?.contains($0) == false } ?? false
+        decide(isDeferred ? .deferred : .reopened, id, by)
       case .stopRequested(let by): decide(.stopped, nil, by)
       case .cancelRequested(let by): decide(.cancelled, nil, by)
       case .closeRequested(let by): decide(.closed, nil, by)
@@ -184,6 +197,7 @@ package struct RunDocument: Sendable {
   func incident(_ words: ReportWords) -> Incident {
     var history = HistoryRows(words.language, plan: began?.plan, binding: began?.binding)
     for fact in notable.facts { history.take(fact) }
+    if situation.stillChanged.isPartial { history.markRollbackAsPartial() }
     return Incident(history.rows, tails: failedAttempts)
   }
 
@@ -225,6 +239,39 @@ package struct RunDocument: Sendable {
     // A step that an adopted runbook has removed is reported only if the run had reached it.
     for step in state.index.steps + state.removedSteps.filter({ reached[$0.path] != nil }) {
       add(step, reached[step.path] ?? [], picture, moved)
+    }
+    markDenials()
+    let isRewound: Bool = decisions.contains { $0.kind == .rewound }
+    if isCorrected || isRewound { countForgottenAttempts(in: facts) }
+  }
+
+  /// A run that goes on asks again, so a denial stands only until the next takeover, or if the run has ended with it.
+  private mutating func markDenials() {
+    guard let denial = decisions.last(where: { $0.kind == .denied }), let place = denial.task?.instance,
+      outcome != nil || state.owner.denied != nil
+    else { return }
+    for position in rows.indices where rows[position].task.instance == place {
+      guard let task = state.tasks[rows[position].task], task.outcome == nil, task.confirmedBy == nil else { continue }
+      rows[position].deniedBy = denial.by
+    }
+  }
+
+  private mutating func countForgottenAttempts(in facts: [Fact]) {
+    var counts: [TaskID: Int] = [:]
+    for fact in facts {
+      switch fact.event {
+      case .attemptStarted(let id, let attempt) where attempt.purpose == .forward: counts[id, default: 0] += 1
+      case .adopted(let adoption) where !adoption.renamed.isEmpty:
+        let renamed: [(TaskID, Int)] = counts.map { id, count in
+          (TaskID(adoption.renamed[id.step] ?? id.step, on: id.target, batch: id.batch), count)
+        }
+        counts = Dictionary(renamed, uniquingKeysWith: +)
+      default: break
+      }
+    }
+    for position in rows.indices {
+      let forgotten: Int = counts[rows[position].task, default: 0] - rows[position].attempts
+      rows[position].forgottenAttempts = max(0, forgotten)
     }
   }
 
@@ -343,7 +390,8 @@ package struct RunDocument: Sendable {
       return CheckRow(
         task: task.id, name: step.title ?? step.path, stage: answer.stage,
         text: check.text, answer: answer.answer, status: answer.status,
-        found: String(decoding: bytes.prefix(600 + rest.count), as: UTF8.self))
+        found: String(decoding: bytes.prefix(600 + rest.count), as: UTF8.self),
+        excerpt: answer.answer == .holds || answer.stage == .unless ? nil : CheckExcerpt(answer))
     }
   }
 }

@@ -345,6 +345,8 @@ package struct PlainLog: Sendable {
     case .taskReopened(let id, _) where Participation(of: id, in: self.state).isGone: return nil
     case .taskReopened(let id, _) where self.state.tasks[id]?.approvedValues != nil:
       line.append("  \(id.step)\(self.state.place([id])): the earlier answer no longer applies")
+    case .taskReopened(let id, _) where Participation(of: id, in: self.state) == .deferred:
+      line.append("  \(id.step)\(self.state.place([id])): left for later with --limit")
     case .taskReopened(let id, let by):
       line.append("  \(id.step)\(self.state.place([id])): retried by \(by)")
     case .answered(let id, let name, let value, let by):

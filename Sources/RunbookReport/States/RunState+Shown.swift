@@ -13,7 +13,7 @@ extension RunState {
       if !isCleanup(task.id), task.rollbackSkippedBy == nil, reasonThatBlockLeaves(task.id) == nil { return .rolledBack }
     }
     if standsReady(task) { return .leftOut }
-    if asks(task) { return .waiting }
+    if asks(task) { return outcome == nil ? .waiting : .toCome }
     switch task.phase {
     case .toCome: return withPostponedFailure(task).hasFailed ? .failed : .toCome
     case .inFlight, .pausing, .polling: return atWork

@@ -1,9 +1,15 @@
+import RunbookCore
+
 extension HistoryRow {
   /// One thing that a correction has replaced. Of a text with several lines, it has those that differ.
   package struct Change: Hashable, Sendable, Encodable {
     package let name: String
     package let before: String?
     package let after: String?
+    /// The steps that it affects, by their names after the correction.
+    var steps: [StepPath] = []
+
+    private enum CodingKeys: String, CodingKey { case name, before, after }
   }
 }
 

@@ -16,13 +16,16 @@ extension HistoryRow.Change {
 
   /// `v2 → v3`. A long text begins near the first difference, and has `…` where it is cut.
   package func text(_ words: ReportWords) -> String {
+    "\(excerpt(before, words)) → \(excerpt(after, words))"
+  }
+
+  func oldText(_ words: ReportWords) -> String { excerpt(before, words) }
+
+  private func excerpt(_ text: String?, _ words: ReportWords) -> String {
     let shared: Int = zip(before ?? "", after ?? "").prefix(while: ==).count
     let skipped: Int = shared > Self.mostCharacters / 2 ? shared - 40 : 0
-    func excerpt(_ text: String?) -> String {
-      guard let rest = text?.dropFirst(skipped) else { return words("none", "rien") }
-      let kept: String = String(rest.prefix(Self.mostCharacters))
-      return (skipped > 0 ? "…" : "") + kept + (rest.count > Self.mostCharacters ? "…" : "")
-    }
-    return "\(excerpt(before)) → \(excerpt(after))"
+    guard let rest = text?.dropFirst(skipped) else { return words("none", "rien") }
+    let kept: String = String(rest.prefix(Self.mostCharacters))
+    return (skipped > 0 ? "…" : "") + kept + (rest.count > Self.mostCharacters ? "…" : "")
   }
 }

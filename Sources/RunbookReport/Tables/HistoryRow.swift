@@ -98,6 +98,14 @@ package struct HistoryRows {
   /// Notes that the owner has died, which no event says.
   package mutating func interrupt() { isDriven = false }
 
+  /// Notes that the run's rollback has left a change in place, which no event says.
+  mutating func markRollbackAsPartial() {
+    let whole: String = words.ended(.rolledBack)
+    guard let last = rows.lastIndex(where: { $0.kind == .event && $0.note.hasPrefix(whole) }) else { return }
+    let rest: String = String(rows[last].note.dropFirst(whole.count))
+    rows[last].note = words("run partly rolled back", "retour arrière partiel de l'exécution") + rest
+  }
+
   package mutating func take(_ fact: Fact) {
     let time = fact.time
     loops.take(fact.event)
@@ -122,7 +130,13 @@ package struct HistoryRows {
       (hasRewound, takeover, isOwnerNew) = (false, rows.count - 1, true)
     case .ownerLeft(let reason):
       (isDriven, hasRewound) = (false, reason == .rewound)
-      add(time, .event, words.stopped(reason))
+      // The journal has one reason for an operator who leaves work behind and for the end of a `--limit`.
+      let isAtLimit: Bool = reason == .detached && limit.map { attempts.isAtWork(on: $0) } == false
+      add(
+        time, .event,
+        isAtLimit
+          ? words("stopped: the hosts outside --limit are pending", "arrêt : il reste les hôtes hors de --limit")
+          : words.stopped(reason))
       rows[rows.count - 1].isRoutine = hasRewound
     case .runEnded(let outcome, let hosts):
       isDriven = false

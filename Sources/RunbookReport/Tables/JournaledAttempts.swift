@@ -46,6 +46,13 @@ struct JournaledAttempts {
     }
   }
 
+  /// Whether an attempt is in flight on one of the hosts, or on this machine.
+  func isAtWork(on hosts: Set<String>) -> Bool {
+    flights.values.contains {
+      !$0.isInDoubt && !$0.isVoid && ($0.id.host.map(hosts.contains) ?? true)
+    }
+  }
+
   /// Nil if the task has no attempt in flight.
   func isInDoubt(_ id: TaskID) -> Bool? { flights[id]?.isInDoubt }
 

@@ -51,10 +51,13 @@ struct JournaledVersions {
       let isContent: Bool =
         steps.contains(where: files.contains)
         && ["write", "action"].contains { part.name.hasPrefix($0) }
-      return isContent
+      var change: HistoryRow.Change =
+        isContent
         ? HistoryRow.Change(
           name: owners + part.name, before: CredentialMask.hidden, after: CredentialMask.hidden)
         : HistoryRow.Change(name: owners + part.name, linesOf: part.before, part.after)
+      change.steps = steps.map { adoption.renamed[$0] ?? $0 }
+      return change
     }
     return difference.added.map { HistoryRow.Change(name: "step", before: nil, after: $0) }
       + difference.removed.map { HistoryRow.Change(name: "step", before: $0, after: nil) } + changed
