@@ -44,7 +44,7 @@ struct FailureSection {
       let rows: [HistoryRow] = zip(entry.rows, works).filter { !isFailed || !standing.contains($1) }
         .map(\.0)
       if isFailed { standing.subtract(works) }
-      if !rows.isEmpty { entries.append(Incident.Entry(rows: rows, output: entry.output)) }
+      if !rows.isEmpty { entries.append(Incident.Entry(rows: rows, tails: incident.tails)) }
     }
     return entries.reversed()
   }
@@ -111,7 +111,7 @@ struct FailureSection {
     return Item(
       name: name.filter { !$0.isEmpty }.joined(separator: " ") + words(", at ", ", à ")
         + story.time(row.time),
-      value: story.what(entry.rows), details: details)
+      value: story.wording.what(entry.rows), details: details)
   }
 
   /// What has become of the tasks.

@@ -20,17 +20,15 @@ package struct IncidentLine: Equatable, Sendable {
 
   /// - Parameter tails: the last lines of failed attempts.
   package static func all(
-    in history: [HistoryRow], tails: [AttemptKey: [String]], _ words: ReportWords
+    in history: [HistoryRow], of state: RunState, tails: [AttemptKey: [String]],
+    _ words: ReportWords
   ) -> [IncidentLine] {
-    Incident(history, tails: tails).entries.map { entry in
-      let host: String = entry.rows.count > 1 ? entry.output?.host.map { " (\($0))" } ?? "" : ""
-      let output: [Detail] = (entry.output?.lines ?? []).map {
-        Detail(label: words("output", "sortie") + host, text: $0)
-      }
-      return IncidentLine(
-        time: entry.first.time, state: entry.first.state,
-        text: String(entry.text(words).trimmingPrefix("❌ ")), by: entry.first.by,
-        details: entry.first.details(words).map { Detail(label: $0.label, text: $0.text) } + output,
+    let wording: IncidentWording = IncidentWording(state: state, words: words)
+    return Incident(history, tails: tails).entries.map { entry in
+      IncidentLine(
+        time: entry.first.time, state: entry.first.state, text: wording.text(entry),
+        by: entry.first.by,
+        details: wording.details(entry).map { Detail(label: $0.label, text: $0.text) },
         key: entry.first.key)
     }
   }

@@ -53,7 +53,8 @@ import RunbookReport
       failedAttempts = failed
     }
     let before: [IncidentLine] = lines
-    lines = IncidentLine.all(in: history?.rows ?? [], tails: tails, ReportWords(language))
+    lines = IncidentLine.all(
+      in: history?.rows ?? [], of: state, tails: tails, ReportWords(language))
     told = event
     return lines != before
   }
