@@ -111,3 +111,22 @@ def test_a_terminal_breaks_no_word(desk, columns):
     for line in lines:
         for edge in range(columns, len(line), columns):
             assert " " in line[edge - 1 : edge + 1], line
+
+
+def test_a_value_that_the_shell_declaration_changes_keeps_its_name(desk):
+    desk.write("work", 'input dir = "a" shell `dir=$dir/b` step s { check `test -d "$dir"` }')
+    assert 'test -d "$dir"' in closing(desk.reprise("run", "work", status=1))
+
+
+def test_each_host_is_listed_with_its_own_items(desk):
+    (desk.runbooks / "hosts.csv").write_text("name,reprise_connection\na,local\nb,local\n")
+    desk.write(
+        "work",
+        """inventory "hosts.csv" hosts web where name != "" input names = ["x", "y"]
+        rolling web by 1 { for name in names { step make "Make" on web {
+          run `test $host$name != by` rollback anytime `test $host$name != bx`
+        } } }""",
+    )
+    desk.reprise("run", "work", status=1)
+    text = desk.reprise("rollback", "work", "--yes", status=1)
+    assert re.search(r"(?m)^    b: Make \[x\]$", text), text

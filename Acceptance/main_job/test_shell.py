@@ -133,3 +133,35 @@ def test_an_unreachable_host_leaves_no_record(desk):
     host.disconnect()
     desk.reprise("shell", "work", "--", "true", status=69)
     assert records(desk) == []
+
+
+def test_a_secret_output_that_the_task_does_not_read_is_masked_too(desk):
+    steps = """secret token from env "APP_TOKEN"
+    step derive { output session from `echo "$token" | cksum | sed 's/^/sum=/'` }
+    step save on db { write "~/conf" { content `echo "$session"` } }
+    step probe on db { check `cat ~/conf; false` }"""
+    fail_on_db_2(desk, steps)
+    assert "sum=" not in desk.reprise("shell", "work", "--check=1", status=1)
+
+
+def test_private_code_gets_no_trace(desk):
+    (desk.runbooks / "lib.sh").write_text("probe() { word=Hunter2; false; }")
+    (desk.runbooks / "lib.sh").chmod(0o600)
+    fail_on_db_2(desk, 'shell from file "lib.sh" step probe on db { check `probe` }')
+    assert "Hunter2" not in desk.reprise("shell", "work", "--check=1", status=1)
+
+
+def test_no_password_of_a_url_is_stored(desk):
+    fail_on_db_2(desk)
+    desk.reprise("shell", "work", "--", ": pg://a:one@h/x,pg://b:two@h/y")
+    assert records(desk)[0][3] == ": pg://a:***@h/x,pg://b:***@h/y"
+
+
+def test_gc_removes_what_a_killed_shell_left_a_day_ago(desk):
+    host, _ = fail_on_db_2(desk)
+    (run,) = host.home.glob("remote/reprise/*-*")
+    left = [run.with_name(f"shell-{time}-7") for time in (10**12, 10**14)]
+    for directory in left:
+        (directory / "db-1").mkdir(parents=True)
+    desk.reprise("gc", *desk.login)
+    assert [directory.exists() for directory in left] == [False, True]

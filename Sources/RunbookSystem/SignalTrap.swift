@@ -2,7 +2,7 @@ import Dispatch
 import Glibc
 import Synchronization
 
-/// Turns the first signal that would end this process into a call. A second one ends the process at once.
+/// Turns the first signal that would end this process into a call. A second SIGINT or SIGTERM ends the process at once.
 package enum SignalTrap {
   private static let handler: Mutex<(@Sendable () -> Void)?> = Mutex(nil)
 
@@ -12,7 +12,11 @@ package enum SignalTrap {
     let source: any DispatchSourceSignal = DispatchSource.makeSignalSource(
       signal: number, queue: .global())
     source.setEventHandler {
-      guard let handle = handler.withLock({ $0.take() }) else { _exit(128 + number) }
+      guard let handle = handler.withLock({ $0.take() }) else {
+        // A terminal that closes sends two.
+        if number != SIGHUP { _exit(128 + number) }
+        return
+      }
       handle()
     }
     source.resume()

@@ -20,6 +20,7 @@ import Testing
   @Test(arguments: [
     #"echo '$v' \$v $$v $value ${v%.*} $1 $"#, "echo $odd $none", #"v=3; echo "$v""#,
     "for v in 1 2; do echo $v; done", "ls | while read -r v; do echo $v; done", "jq {v}",
+    "all=$hosts", #"get "$url$v""#,
   ])
   func leavesWhatWouldMeanSomethingElse(line: String) {
     #expect(ShellLine(line).filled { Self.values[$0] } == line)

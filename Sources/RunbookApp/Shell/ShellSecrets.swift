@@ -26,23 +26,28 @@ import RunbookSystem
       do throws(SecretProblem) {
         vault.keep(try await vault.read([secret.id]))
       } catch {
-        if needed.contains(secret.id) { Self.warn(error.name, error.reason) }
+        Self.warn(error.name, error.reason)
       }
     }
     (self.vault, self.state) = (vault, state)
   }
 
-  /// The tasks whose secret outputs this one reads, each after those that it reads itself.
+  /// The tasks whose secret outputs this one reads, or may find on its host, each after those that it reads itself.
   static func writers(for id: TaskID, in state: RunState) -> [TaskID] {
     var (seen, ordered): (Set<TaskID>, [TaskID]) = ([], [])
+    func add(_ writer: TaskID) {
+      guard seen.insert(writer).inserted else { return }
+      visit(writer)
+      ordered.append(writer)
+    }
     func visit(_ reader: TaskID) {
-      for slot in state.secretSlots(readBy: reader) {
-        guard let writer = state.secretWriters[slot], seen.insert(writer).inserted else { continue }
-        visit(writer)
-        ordered.append(writer)
-      }
+      for slot in state.secretSlots(readBy: reader) { state.secretWriters[slot].map(add) }
     }
     visit(id)
+    for writer in state.secretWriters.values.sorted(by: { $0.description < $1.description })
+    where writer.host == id.host || state.steps[writer.instance]?.hosts.count == 1 {
+      add(writer)
+    }
     return ordered
   }
 
@@ -68,6 +73,7 @@ import RunbookSystem
 
   static func warn(_ name: String, _ reason: String) {
     Output.error.write(
-      Printable.text("warning: the secret \(name) can't be read: \(reason)") + "\n")
+      Printable.text("warning: the secret \(name) can't be read, and is not masked: \(reason)")
+        + "\n")
   }
 }

@@ -39,8 +39,7 @@ package struct CredentialMask {
       let host = at.map { authority[$0...].dropFirst() } ?? authority
       return "\(value[..<separator.upperBound])\(host)/\(Self.hidden)"
     }
-    guard let at, let colon = authority[..<at].firstIndex(of: ":") else { return value }
-    return "\(value[...colon])\(Self.hidden)\(value[at...])"
+    return value.replacing(#/(:\/\/[^\/?# \n:]*:)[^\/?# \n]*@/#) { "\($0.1)\(Self.hidden)@" }
   }
 
   private static func isUsedBySteps(_ name: String, _ plan: Plan, _ binding: Binding) -> Bool {

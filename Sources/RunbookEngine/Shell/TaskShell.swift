@@ -44,7 +44,11 @@ package struct TaskShell {
     for case .probe(let probe) in all where probe.index == position {
       var traced: Exchange.Script = probe.script
       if case .code(var code, _) = checks(stage)[position].subject {
-        if code.isShell { code.text = "set -x\n" + code.text }
+        // A trace would show the text of a private file.
+        let isPrivate: Bool = code.isPrivate == true || table.privateShell != nil
+        let start: String =
+          isPrivate ? "echo 'There is no trace of code from a private file.' >&2" : "set -x"
+        if code.isShell { code.text = start + "\n" + code.text }
         traced.text = builder.text(of: code, step)
       } else {
         traced.text = "set -x\n" + traced.text

@@ -32,7 +32,10 @@ struct KnownValues {
 
   /// For a line of `code`, which means the same afterwards. Other languages than the shell's have no `$name`.
   func filled(_ line: String, of code: Code) -> String {
-    code.isShell ? ShellLine(line).filled { value(of: $0) } : line
+    guard code.isShell, line.contains("$") else { return line }
+    let own: [String] = ShellCode(state.plan.environments[environment].shell + "\n" + code.text)
+      .assigned
+    return ShellLine(line).filled { own.contains($0) ? nil : value(of: $0) }
   }
 
   /// The check's text without backticks.

@@ -15,7 +15,10 @@ struct ShellLine {
       if character == "$", open.last != "'",
         let match = rest.prefixMatch(of: #/\$(?:\{([A-Za-z_]\w*)\}|([A-Za-z_]\w*))/#),
         let name = match.1 ?? match.2, !own.contains(name), let known = value(String(name)),
-        let written = Self.written(known, isQuoted: open.last == "\"")
+        let written = Self.written(known, isQuoted: open.last == "\""),
+        // An assignment does not split its value, and a value must not lengthen the name before it.
+        open.last == "\"" || !known.contains(" ") || !result.contains(#/=\S*$/#),
+        !result.contains(#/\$\w+$/#)
       {
         result += written
         rest = rest[match.range.upperBound...]

@@ -95,9 +95,18 @@ struct StillChangedText {
     if ids.isEmpty { return [] }
     let byStep: [StepPath: [TaskID]] = Dictionary(grouping: ids, by: \.step)
     return [Line(head)]
-      + (state.index.steps + state.removedSteps).compactMap { step in
-        byStep[step.path].map { row(step, state.inInventoryOrder($0, by: \.host)) }
+      + (state.index.steps + state.removedSteps).flatMap { step in
+        withSameItems(state.inInventoryOrder(byStep[step.path] ?? [], by: \.host)).map {
+          row(step, $0)
+        }
       }
+  }
+
+  /// Hosts share a row only if they have the same items.
+  private func withSameItems(_ ids: [TaskID]) -> [[TaskID]] {
+    ReportPage.grouped(ReportPage.grouped(ids, by: \.host)) { state.itemSuffix($0) }.map {
+      $0.flatMap(\.self)
+    }
   }
 
   /// `web-2: Take out of the balancer`

@@ -82,10 +82,14 @@ struct GcCommand: Command {
     _ page: [HostListing.Directory], _ listing: HostListing, _ report: inout GcReport
   ) async throws(TransportError) {
     func isOver(_ run: RunSummary?) -> Bool { run?.isOver == true && run?.owner == nil }
-    let ended = page.filter { isOver($0.run) && !$0.isBusy }.map(\.entry.path)
+    // `reprise shell` leaves its directory if it is killed. The name has the time of its start.
+    func isOldShell(_ path: String) -> Bool {
+      path.wholeMatch(of: #/shell-(\d+)-\d+/#).flatMap { Int($0.1) }.map { SystemClock.wall.milliseconds - $0 > 86_400_000 } == true
+    }
+    let ended = page.filter { (isOver($0.run) || isOldShell($0.entry.path)) && !$0.isBusy }.map(\.entry.path)
     if !dryRun, !ended.isEmpty { try await RemoteState.remove(ended, listing.host) }
     for (entry, run, isBusy) in page {
-      if isOver(run) {
+      if isOver(run) || isOldShell(entry.path) {
         report.add(
           entry,
           isBusy
@@ -93,7 +97,7 @@ struct GcCommand: Command {
             : .init(text: removed, shown: .done, rank: 1))
       } else if run != nil {
         report.add(entry, .init(text: "kept, can be resumed:", shown: .toCome, rank: 2))
-      } else if !entry.path.hasPrefix("gc-") {
+      } else if !entry.path.hasPrefix("gc-"), !entry.path.hasPrefix("shell-") {
         let archive = try? await listing.store.archiveDirectory(of: HostListing.ids(named: entry.path)[0])
         let owner = archive.map { "left to `\(Commands(stateFlags: ["--state", $0]).gc())`" }
         report.add(entry, .init(text: "kept, \(owner ?? "belongs to another state"):", shown: .toCome, rank: 3))
