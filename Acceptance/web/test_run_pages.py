@@ -91,6 +91,16 @@ class Graph(RunPagesTest):
             look = next(shown[2] for shown in graphs if shown and shown[0].startswith("✓"))
         self.assertRegex(look, "^✓ look .* 3 of 3 tasks$")
 
+    def test_a_step_that_a_later_item_may_need_is_not_skipped(self):
+        steps = 'step a when x == "c" { check `true` } step b { check `test $x != b` }'
+        run = self.run_job(f'for x in ["a", "b", "c"] {{ {steps} }}', status=1)
+        self.assertIn('<details class="node toCome">', self.page(run + "/graph"))
+
+    def test_the_banner_names_the_failure_that_has_stopped_the_run(self):
+        ways = "phase one { step a { check `false` } } phase two { step b { check `true` } }"
+        run = self.run_job(f"first of {{ {ways} }} step last {{ check `false` }}", status=1)
+        self.assertIn("failed: last", words(self.page(run + "/graph")))
+
     def test_its_size_does_not_depend_on_the_hosts(self):
         counts = []
         for hosts in (5, 15):
@@ -127,6 +137,16 @@ class Log(RunPagesTest):
         self.assertEqual(stranger.send("GET", run + "/log").status, 404)
         happened = self.page(run).split('id="happened"')[1].split("</section>")[0]
         self.assertRegex(words(happened), "first: .*status 1.* <script>1 .*resumed.* <b>BROKEN")
+
+    def test_it_has_a_step_that_fails_without_a_task_and_finds_other_capitals(self):
+        self.hosts(1)
+        steps = f"""step say {{ run `echo Échec` {HARMLESS} }}
+            step pick {{ output name from `echo web-9` }}
+            hosts one in web from output name
+            step act on one {{ check `true` }}"""
+        run = self.run_job(WEB + steps, status=1)
+        self.assertIn("act", passages(self.page(run + "/log"))[-1][0])
+        self.assertEqual(lines(self.page(run + "/log?find=%C3%A9chec")), ["Échec"])
 
     def test_a_long_one_comes_in_pages_that_lose_no_line(self):
         run = self.run_job(f"step count {{ run `seq 120000` {HARMLESS} }}")

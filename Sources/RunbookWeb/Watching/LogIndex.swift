@@ -85,6 +85,10 @@ struct LogIndex: Sendable {
       entries.append(
         Entry(time: time, task: task, key: state.tasks[task]?.attempts.last, content: content))
       lastChecks[task] = nil
+    case .stepFailed(let place, let failure):
+      let content: Content = .failure(failure, isInconclusive: false)
+      entries.append(
+        Entry(time: time, task: TaskID(place.path, batch: place.batch), key: nil, content: content))
     case .doubtRaised(let task, let doubt):
       entries.append(Entry(time: time, task: task, key: nil, content: .doubt(doubt)))
     default: break

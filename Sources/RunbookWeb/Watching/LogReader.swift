@@ -70,7 +70,13 @@ struct LogReader: Sendable {
   private func matching(_ text: [UInt8], of task: TaskID) -> [UInt8]? {
     if text.isEmpty { return nil }
     let lines: [UInt8] = text.last == 0x0A ? text.dropLast() : text
+    // `TextSearch` knows the capitals of ASCII only.
+    let wide: String? =
+      wanted.contains { $0 >= 0x80 } ? String(decoding: wanted, as: UTF8.self).lowercased() : nil
     func matches(_ line: ArraySlice<UInt8>) -> Bool {
+      if let wide {
+        return ColouredText.plain(String(decoding: line, as: UTF8.self)).lowercased().contains(wide)
+      }
       guard line.contains(0x1B) else { return TextSearch.first(wanted, in: line) != nil }
       let plain: String = ColouredText.plain(String(decoding: line, as: UTF8.self))
       return TextSearch.first(wanted, in: ArraySlice(plain.utf8)) != nil

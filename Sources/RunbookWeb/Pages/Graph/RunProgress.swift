@@ -36,16 +36,20 @@ struct RunProgress {
     for node in state.index.nodes.reversed() {
       let tasks: [TaskState] = picture.nodes[node.id].tasks
       let isSkipped: Bool = states[node.id] == .leftOut
-      if case .step(let step) = node.kind, !isSkipped {
+      // The condition that has skipped it may hold for a later item.
+      let mayRunLater: Bool = state.index.loops[node.id].contains { $0.loop?.group == nil }
+      if case .step(let step) = node.kind, !isSkipped || mayRunLater && !state.omits(step.path) {
         let tally: Tally = self.tally(of: step, node, tasks)
-        tallies[node.id] = tally
+        if !isSkipped || tally.total > 0 { tallies[node.id] = tally }
         if tally.counts[.toCome] != nil, !state.index.loops[node.id].isEmpty {
           unfinished.insert(node.id)
         }
       } else if node.children.contains(where: unfinished.contains) {
         unfinished.insert(node.id)
       }
-      if states[node.id].isSuccess, unfinished.contains(node.id) { states[node.id] = .toCome }
+      if states[node.id].isSuccess || isSkipped, unfinished.contains(node.id) {
+        states[node.id] = .toCome
+      }
     }
   }
 

@@ -128,7 +128,8 @@ struct StepGraph {
       facts.append("<span>\(Markup.sign(shown, words)) \(who)</span>")
     }
     if let count = tally.counts[.toCome], count < tally.total {
-      facts.append("<span>\(words("\(count) not reached", "\(count) non atteints"))</span>")
+      let number: String = tally.isExact ? "\(count)" : words("more", "d'autres")
+      facts.append("<span>\(words("\(number) not reached", "\(number) non atteints"))</span>")
     }
     let outOf: String = tally.isExact ? words("of", "sur") : words("of at least", "sur au moins")
     let all: String = words.count(tally.total, tally.isOfHosts ? "host" : "task")
@@ -137,8 +138,12 @@ struct StepGraph {
       """
   }
 
-  /// What the first running task is doing.
+  /// What the first running task is doing, or who has denied its question.
   private func activity(of step: Step, _ tasks: [TaskState]) -> Markup? {
+    if let denial = state.owner.denied, denial.task.step == step.path {
+      return
+        "<span class=\"detail\">\(words("denied by ", "refusé par ") + view.person(denial.by))</span>"
+    }
     let text: TaskText = TaskText(
       state: state, liveProgress: view.context.liveProgress, now: view.context.now, words: words)
     for task in tasks where task.outcome == nil || task.isBeingUndone {

@@ -48,7 +48,16 @@ struct RunView {
     self.state = state
     picture = RunPicture(state)
     progress = RunProgress(state, picture)
-    failures = situation.failureRows(state)
+    // An alternative that another one has made up for did not stop the run.
+    let (rows, states): ([FailureRow], [ShownState]) = (
+      situation.failureRows(state), progress.states
+    )
+    func isMadeUpFor(_ row: FailureRow) -> Bool {
+      state.index.ids(around: row.step).contains { id in
+        state.index.isAlternative(id) && state.index[id].parent.map { states[$0].isSuccess } == true
+      }
+    }
+    failures = rows.filter { !isMadeUpFor($0) } + rows.filter(isMadeUpFor)
     self.context = context
     words = ReportWords(reader.language)
     self.reader = reader

@@ -88,7 +88,9 @@ struct StepGrid {
     // A loop reaches the other hosts later.
     let isOpen =
       picture.tasks.allSatisfy { !$0.id.batch.isEmpty }
-      && [.toCome, .running, .waiting, .unwatched].contains(picture.state)
+      && ([.toCome, .running, .waiting, .unwatched].contains(picture.state)
+        || state.index.node(of: step.path).flatMap { view.progress.tallies[$0] }?.counts[.toCome]
+          != nil)
     let members: [String?] = step.group.map { state.members(of: $0, at: nil) } ?? [nil]
     return columns.map { cells.cell(tasks[$0] ?? [], isPending: isOpen && members.contains($0)) }
   }
