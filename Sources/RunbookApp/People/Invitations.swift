@@ -55,7 +55,8 @@ package struct Invitations: Equatable, Sendable {
     lines += guests.map(\.fields)
     if let salt { lines.append(["salt", salt]) }
     lines += merged.sorted().map { ["merged", $0] }
-    lines += revoked.sorted().map { ["revoked", $0] }
+    // Where no list is merged, a new invitation says all about its name.
+    lines += revoked.filter { !merged.isEmpty || guest(named: $0) == nil }.sorted().map { ["revoked", $0] }
     return lines.map { $0.joined(separator: "\t") + "\n" }.joined()
   }
 
