@@ -78,7 +78,7 @@ struct HostFileTests {
   @Test(arguments: shells)
   func stashTakesWhatIsMeant(_ shell: String) async throws {
     let text = try await run(
-      "files login stash", shell,
+      "files login carry stash", shell,
       #"""
       cd app; touch env .env ..data; mkdir -p .reprise-stash/old .local/state/reprise own/reprise; cd ..
       XDG_STATE_HOME=$PWD/app/own host=h reprise_owed=apply

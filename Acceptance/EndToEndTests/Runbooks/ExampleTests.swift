@@ -45,9 +45,11 @@ struct ExampleTests {
     let machines = try #require(Machines.current)
     try machines.on("web-02", "echo broken >/etc/nginx/conf.d/broken.conf")
     #expect(try await machines.reprise("run", "rolling-restart").status == 1)
+    // Under systemd, the failed restart would have stopped it.
+    try machines.on("web-02", "kill $(cat /run/nginx.pid); while [ -e /run/nginx.pid ]; do sleep 0.05; done")
     #expect(try await machines.reprise("rollback", "rolling-restart").status == 1)
     #expect(try machines.on("web-02", "ls /srv") == "app\n")
-    try machines.on("web-02", "rm /etc/nginx/conf.d/broken.conf; systemctl restart nginx")
+    try machines.on("web-02", "rm /etc/nginx/conf.d/broken.conf; nginx")
     _ = try await machines.reprise("resume", "rolling-restart")
     #expect(try machines.onWeb("ls /srv") == ["app\nready\n", "app\nready\n"])
   }
