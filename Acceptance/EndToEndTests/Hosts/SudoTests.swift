@@ -101,7 +101,8 @@ struct SudoTests {
         #expect(result.status == 0, "\(words): \(result.bothStreams)")
         return result.text
       }
-      try #require(try await succeed(["plan", "work"] + flag).contains("old"))
+      // Only root can read the line that goes, so it is hidden.
+      try #require(try await succeed(["plan", "work"] + flag).contains("-***\n"))
       let run = try site.start(["run", "work"] + flag, environment: environment)
       try await run.kill(onceExists: host + "/pid")
       #expect(try site.shell("cat \(host)/work/file") == "new\n")
