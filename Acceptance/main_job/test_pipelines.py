@@ -130,6 +130,11 @@ BASH = [
 ]
 
 
+def result(desk, n):
+    passed = (desk.runbooks / f"passed{n}").exists()
+    return (desk.runbooks / f"printed{n}").read_text().strip() if passed else FAILS
+
+
 @pytest.mark.parametrize(
     ("line", "cases"),
     [
@@ -151,12 +156,7 @@ def test_every_pipeline_comes_out_right(desk, line, cases):
     ]
     desk.write("work", "\n".join(steps))
     desk.run(status=1)
-
-    def result(n):
-        passed = (desk.runbooks / f"passed{n}").exists()
-        return (desk.runbooks / f"printed{n}").read_text().strip() if passed else FAILS
-
-    assert [(code, result(n)) for n, (code, _) in enumerate(cases)] == cases
+    assert [(code, result(desk, n)) for n, (code, _) in enumerate(cases)] == cases
 
 
 @pytest.mark.parametrize(
@@ -202,3 +202,31 @@ def test_a_bar_that_may_be_data_is_refused(desk, reader):
     desk.write("work", f'step s {{ run ```\n{code}\n```\nno rollback "a test" }}')
     assert "data for a command above it" in desk.reprise("run", "work", status=65)
     assert not (desk.runbooks / "ran").exists()
+
+
+SUBSTITUTIONS = [
+    ("x=$(false; echo on); echo $x", FAILS),
+    ("f() { cd missing; pwd; }; x=$(f); echo $x", FAILS),
+    ("x=$(y=$(false; echo on); echo $y)", FAILS),
+    ("x=$(set +e; false; echo on); echo $x", "on"),
+    ("set +e; (false; echo on); x=$(false; echo too); echo $x", "on\ntoo"),
+    ("if x=$(false; echo on); then echo $x; fi", "on"),
+    ("false || echo $?; : last; echo $_", "1\nlast"),
+    ("yes | head -n 1; cat missing | gzip > out", FAILS),
+]
+
+
+@pytest.mark.parametrize("is_old", [False, True])
+def test_bash_stops_inside_a_substitution(desk, is_old):
+    if is_old:
+        # Before 4.4, bash lacks the option for this.
+        (desk.directory / "old").write_text("shopt() { return 1; }")
+        desk.environment["BASH_ENV"] = str(desk.directory / "old")
+    steps = [
+        f"step s{n} {{ run `exec > printed{n}; {code}; : > passed{n}` "
+        + 'no rollback "a test" on failure continue }'
+        for n, (code, _) in enumerate(SUBSTITUTIONS)
+    ]
+    desk.write("work", 'shell is "bash"\n' + "\n".join(steps))
+    desk.run(status=1)
+    assert [(code, result(desk, n)) for n, (code, _) in enumerate(SUBSTITUTIONS)] == SUBSTITUTIONS

@@ -34,9 +34,16 @@ enum ShellSetting: Sendable {
     }
   }
 
-  /// Unlike `sh`, bash drops `-e` inside `$(…)`. The option that keeps it came with bash 4.4.
-  private static let strictSubstitutions: String =
-    "case ${SHELLOPTS-} in *errexit*nounset*pipefail*) shopt -s inherit_errexit 2>/dev/null || : ;; esac"
+  /// Unlike `sh`, bash drops `-e` inside `$(…)`. The option that keeps it came with bash 4.4. An older one gets a trap before
+  /// each command, which notes whether `-e` is on, and turns it on again in a new subshell.
+  private static let strictSubstitutions: String = #"""
+    case ${SHELLOPTS-} in *errexit*nounset*pipefail*) shopt -s inherit_errexit 2>/dev/null || { \#
+    reprise_level=$BASH_SUBSHELL reprise_options=$-; set -T; trap 'reprise_last=$_; \#
+    case $BASH_SUBSHELL:$reprise_options in $reprise_level:*) ;; *e*) set -e ;; esac; \#
+    reprise_level=$BASH_SUBSHELL reprise_options=$-; \#
+    case $BASH_COMMAND in "set +o pipefail") ;; "set +"*e*) reprise_options= ;; "set -e"*) reprise_options=e ;; esac; \#
+    : "$reprise_last"' DEBUG; } ;; esac
+    """#
 
   /// Reads the files that `bash -l` reads. That option itself would let a profile print into outputs and
   /// files, overwrite inputs, or end the shell with status 0 before the code has run.
