@@ -39,6 +39,31 @@ struct SudoTests {
 
   @Test(
     arguments: [
+      ("log_input", true), ("log_subcmds,log_format=json", true), ("log_subcmds", false),
+      ("log_output,use_pty", false), ("log_input\nDefaults:ada !log_input, !log_stdin", false),
+    ].filter { Site.isUnderstood("Defaults " + $0.0) })
+  func noSecretReachesTheLogsOfSudo(_ settings: String, isRefused: Bool) async throws {
+    try await Site.withSudo("Defaults \(settings)\nada ALL=(ALL) NOPASSWD: ALL") { site, host in
+      try site.writeWork(
+        """
+        secret word from env "WORD"
+        as "root"
+        step plain on all { run `echo plain >\(host)/work/ran` no rollback "a test" }
+        step use on all {
+          run `echo begun >>\(host)/work/ran`
+          check `env | grep -q "$word"`
+          no rollback "a test"
+        }
+        """)
+      let result = try await site.reprise("run", "work", environment: ["WORD": "made-up-word"])
+      #expect(result.status == (isRefused ? 1 : 0), "\(result.bothStreams)")
+      #expect(result.text.contains("Defaults:LOGIN !log_") == isRefused)
+      #expect(try site.shell("cat \(host)/work/ran") == (isRefused ? "plain\n" : "plain\nbegun\n"))
+    }
+  }
+
+  @Test(
+    arguments: [
       (all, false, "--ask-sudo-password"), ("Defaults requiretty\n" + all, true, "!requiretty"),
       ("ada ALL=(daemon) ALL", true, "ALL=(USER) ALL"), ("", true, "ALL=(USER) ALL"),
     ].filter { Site.isUnderstood($0.0) })

@@ -41,8 +41,8 @@ _sudo() {
   (LC_ALL=C exec sudo "$@") </dev/null
 }
 
-# _as_user CODE: runs CODE through the same sudo as the action.
-_as_user() { _with_password _sudo "$1" >/dev/null 2>&1; }
+# _su CODE: runs CODE through the same sudo as the action. Frames use it too.
+_su() { _with_password _sudo "$1" >/dev/null 2>&1; }
 
 # The loop tries the password before its first use for _user, so that parallel steps can't each fail a login.
 _verify_password() {

@@ -194,7 +194,7 @@ _signal() {
 
 _signal_as_owner() {
   [ "$_owner" = "$_user" ] || _pw='' _user=$_owner
-  _as_user "$_order"
+  _su "$_order"
 }
 
 # _settle SECONDS [SIGNAL]: waits until no member is left, and fails if one is by then. New groups get SIGNAL.

@@ -12,6 +12,14 @@ enum SudoAdvice {
     ("invalid option", "a password needs sudo-rs 0.2.11 or later; upgrade it, or use NOPASSWD"),
     ("incorrect password", "resume with the right password; it was not retried on this host"),
     ("must have a tty", "add `Defaults:LOGIN !requiretty` with `sudo visudo` on the host"),
+    (
+      "log_input would",
+      "add `Defaults:LOGIN !log_input, !log_stdin` with `sudo visudo` on the host, or keep the secret in a file there"
+    ),
+    (
+      "log_subcmds may",
+      "add `Defaults:LOGIN !log_subcmds` with `sudo visudo` on the host, or keep the secret in a file there"
+    ),
     ("not allowed to run", "allow it with `sudo visudo` on the host: `LOGIN ALL=(USER) ALL`"),
     ("unknown user", "create the user on the host, or correct the step's `as`"),
     ("user '", "create the user on the host, or correct the step's `as`"),

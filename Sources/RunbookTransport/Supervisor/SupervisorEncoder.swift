@@ -109,7 +109,7 @@ struct SupervisorEncoder {
       user: exchange.user, keepsDirectory: exchange.directory != nil, values: others, codes: codes)
     var items = exchange.items.flatMap { coder.encode($0, &pieces) }
     if !exchange.beginsWithAction { items = "_w&&".utf8 + items }
-    items = DirectoryCopies.lookup(for: exchange) + items
+    items = DirectoryCopies.lookup(for: exchange) + SudoLogCheck.items(for: exchange) + items
     let export = delta(kept, from: [exported, exportedInRunner]) + pieces.assignments(forRunner: true)
     // Only the loop stores code, so long code gets a line that the runner need not read.
     let isCodeApart = code.count >= CodePieces.shortestScript
