@@ -72,8 +72,17 @@ def test_a_failed_rollback_begins_with_its_own_cause_and_names_what_remains(desk
     desk.reprise("run", "work", status=1)
     text = closing(desk.reprise("rollback", "work", status=1))
     assert text.startswith("✗ the rollback of move: ") and 'test "orders" = back' in text
-    assert "Not undone yet:\n    Pause the consumers\n    Move the queue\nTo " in text
-    assert "✗ verify: the check failed" in desk.reprise("show")
+    assert "Not undone yet:\n    Pause the consumers\n    Move the queue\nOther ways on" in text
+    assert commands(text) == ["show", "resume"]
+    shown = desk.reprise("show")
+    assert "✗ verify: the check failed" in shown and "--skip-rollback move" in shown
+
+
+def test_no_command_under_a_failed_check_repeats_its_action(desk):
+    desk.write("work", 'step send { run `true` check `false` no rollback "a mail" }')
+    text = desk.reprise("run", "work", status=1)
+    assert commands(text) == ["show", "resume"] and "does not run the code of send again" in text
+    assert "--rerun send" in desk.reprise("show")
 
 
 def test_no_credential_is_filled_in(desk):

@@ -216,7 +216,9 @@ extension Step {
   /// The step's rollback runs after an action that did not succeed only if a `require` or an `unless` has preceded that
   /// action, or if a person says so.
   package var needsReasonToUndo: Bool {
-    guard case .code = rollback, changesHost, undoneBy == nil else { return false }
+    guard case .code(let code, _) = rollback, changesHost, undoneBy == nil else { return false }
+    // The usual ways to say that there is nothing to undo can destroy nothing.
+    if code.text == "true" || code.text == ":" { return false }
     return !isSafeToRepeat && isUndoneAnytime != true
   }
 

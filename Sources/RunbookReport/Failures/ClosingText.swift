@@ -101,14 +101,19 @@ package struct ClosingText {
   /// The alternatives that are no choice of how to go on.
   private var leftToShow: [NextCommand] {
     guard isBrief else { return [] }
-    return situation.next.alternatives.filter {
-      if case .finishedByHand = $0 { true } else { $0 == .rollback }
+    return situation.next.alternatives.filter { command in
+      switch command {
+      case .rollback, .finishedByHand, .skipRollback: true
+      // A plain resume does not get past an action whose `unless` has come to hold.
+      case .actAgain: !state.troubledTasks.contains { $0.outcome == .failed(.unfinished) }
+      default: false
+      }
     }
   }
 
   private var pointer: [Line] {
     guard isBrief, !leftToShow.isEmpty || failureText.hasTrace else { return [] }
-    let lead: String = leftToShow.contains(.rollback) ? "Rollback and more:  " : "Details:  "
+    let lead: String = leftToShow.contains(.rollback) ? "Rollback and more:  " : leftToShow.isEmpty ? "Details:  " : "Other ways on:  "
     return Line(lead, .quiet).ending(with: commands.show(run), tone: .quiet)
   }
 
@@ -211,7 +216,15 @@ package struct ClosingText {
 
   private var alternatives: [Line] {
     let hidden: [NextCommand] = leftToShow
-    return situation.next.alternatives.filter { !hidden.contains($0) }.flatMap(lines(offering:))
+    return situation.next.alternatives.flatMap { command -> [Line] in
+      guard hidden.contains(command) else { return lines(offering: command) }
+      guard case .actAgain(let names) = command else { return [] }
+      return [Line(Self.notRepeated(names) + ".")]
+    }
+  }
+
+  private static func notRepeated(_ names: [String]) -> String {
+    "A plain resume does not run the code of \(Words.list(names)) again"
   }
 
   private func lines(offering command: NextCommand) -> [Line] {
@@ -220,8 +233,7 @@ package struct ClosingText {
     case .rollback:
       return offer(RollbackPreview(state).isComplete ? "To roll back" : "To undo the steps that can be undone")
     case .rollbackPastPointOfNoReturn: return NoReturnText(state, commands: commands).overrideHint
-    case .actAgain(let names):
-      return offer("A plain resume does not run the code of \(Words.list(names)) again. To run it again")
+    case .actAgain(let names): return offer(Self.notRepeated(names) + ". To run it again")
     case .finishedByHand(let names): return offer("If you finish \(Words.list(names)) by hand")
     case .skipRollback where state.reinstated.contains { state.tasks[$0]?.hasFailed == true }:
       return offer("To roll back without that temporary change")

@@ -194,7 +194,7 @@ struct SimulatedRewinds: RewindVenue {
     }
   }
 
-  /// After a kill, the operator asks `reprise show`.
+  /// After a kill or a failed rollback, the operator asks `reprise show`.
   private func closing(_ end: DriveEnd) async -> PrintedScreen {
     let state = await simulation.state
     let status: RunSummary.State =
@@ -206,7 +206,8 @@ struct SimulatedRewinds: RewindVenue {
     let text = ClosingText(
       state, status: status, clock: .utc, commands: commands, now: simulation.clock.now(),
       evidence: .init())
-    return PrintedScreen(exit: .init(status), lines: text.lines.map(\.plain))
+    let lines = status == .ended(.rollbackFailed) ? text.linesForObserver : text.lines
+    return PrintedScreen(exit: .init(status), lines: lines.map(\.plain))
   }
 }
 
