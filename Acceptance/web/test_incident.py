@@ -186,8 +186,6 @@ class IncidentTests(ServedTest):
         run = ada.wait(ada.start("job"), "failed")
         (self.place.runbooks / "fixed").touch()
         ada.decide(run, "rewind", task="prepare")
-        # Only a person can say that the rollback of a failed action is safe.
-        ada.decide(ada.wait(run, "stopped"), "rerun", task="start")
         ada.wait(run, "succeeded")
         for path in (
             f"/run/{run['run']}/log?step=start",
@@ -293,7 +291,7 @@ class IncidentTests(ServedTest):
     def test_the_table_of_tests_has_the_error_of_a_failed_check(self):
         self.place.write("job", f"step healthy {{ {HEALTH} }}")
         self.place.reprise("run", "job", status=1)
-        self.assertRegex(self.report()["Tests"], "❌.*replication: BROKEN")
+        self.assertRegex(self.report()["Tests"], r"❌[^⏎]*\| `?replication: BROKEN")
 
     def test_a_denied_question_waits_for_nobody(self):
         self.place.write("job", 'step sure { confirm "Drop the tables?" }')
@@ -325,6 +323,21 @@ class IncidentTests(ServedTest):
         self.place.reprise("run", "job", status=1)
         self.place.reprise("rollback", "job", "--yes")
         self.assertRegex(self.report()["What happened"], r": run partly rolled back\Z")
+        self.assertIn("run partly rolled back", self.place.reprise("history", "job"))
+        self.place.serve()
+        run, ada = self.place.runs()[0]["run"], self.place.invite("ada")
+        for path in (f"/run/{run}/history", f"/api/v1/runs/{run}/history"):
+            self.assertIn("run partly rolled back", ada.send("GET", path).text)
+
+    def test_the_api_has_what_a_failed_check_has_printed_after_a_resume(self):
+        self.place.write("job", "step healthy { check `seq 100; test -e fixed` }")
+        self.place.reprise("run", "job", status=1)
+        (self.place.runbooks / "fixed").touch()
+        self.place.reprise("resume", "job")
+        self.place.serve()
+        path = f"/api/v1/runs/{self.place.runs()[0]['run']}/output?task=healthy&stream=check"
+        printed = self.place.invite("ada").send("GET", path).text
+        self.assertEqual(printed.split(), [str(n) for n in range(1, 101)])
 
     def test_the_table_counts_the_attempts_before_a_rewind(self):
         self.place.write("job", DEPLOY)

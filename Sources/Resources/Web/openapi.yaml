@@ -302,8 +302,10 @@ paths:
         - {name: task, in: query, required: true, schema: {$ref: "#/components/schemas/Task"}}
         - name: stream
           in: query
-          description: By default `error` if the task has failed or printed nothing else.
-          schema: {type: string, enum: [output, error]}
+          description: >-
+            By default `error` if the task has failed or printed nothing else. `check` is what its failed checks have
+            printed, in all attempts.
+          schema: {type: string, enum: [output, error, check]}
         - name: attempt
           in: query
           description: Every attempt and rollback in turn, by default with both streams.

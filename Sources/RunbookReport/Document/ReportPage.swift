@@ -325,7 +325,7 @@ struct ReportPage {
   private func found(_ answers: [RunDocument.CheckRow]) -> ReportBlock.Cell {
     let failed: [RunDocument.CheckRow] = answers.filter { $0.excerpt != nil }
     let lines: [String] = (failed.isEmpty ? answers : failed).map { (answer: RunDocument.CheckRow) -> String in
-      answer.excerpt?.markedLines.unlessEmpty?.joined(separator: " ⏎ ") ?? words.found(answer)
+      answer.excerpt?.cause ?? words.found(answer)
     }.withoutRepeats
     return .init(lines.filter { !$0.isEmpty }.joined(separator: "; "))
   }

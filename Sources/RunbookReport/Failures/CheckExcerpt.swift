@@ -33,6 +33,9 @@ package struct CheckExcerpt: Hashable, Sendable {
     isCut = shown.count < all.count
   }
 
+  /// For a view with room for one line.
+  var cause: String? { lines.first(where: Self.isAlarming) ?? lines.last }
+
   /// For a view that does not lead to the whole output.
   var markedLines: [String] { lines + (isCut ? ["…"] : []) }
 

@@ -99,7 +99,7 @@ package struct HistoryRows {
   package mutating func interrupt() { isDriven = false }
 
   /// Notes that the run's rollback has left a change in place, which no event says.
-  mutating func markRollbackAsPartial() {
+  package mutating func markRollbackAsPartial() {
     let whole: String = words.ended(.rolledBack)
     guard let last = rows.lastIndex(where: { $0.kind == .event && $0.note.hasPrefix(whole) }) else { return }
     let rest: String = String(rows[last].note.dropFirst(whole.count))

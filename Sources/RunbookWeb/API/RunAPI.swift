@@ -46,6 +46,12 @@ import RunbookSystem
     let source = try? await runs.store.source(of: run)
     var rows = HistoryRows(plan: source?.plan, binding: source?.binding)
     try await runs.store.forEachFact(of: run) { rows.take($0.fact) }
+    let summary: RunSummary = try await runs.store.summary(of: run)
+    if summary.state == .ended(.rolledBack),
+      try await runs.store.detailed(summary).isPartlyRolledBack
+    {
+      rows.markRollbackAsPartial()
+    }
     return try paging.page(of: rows.all) { HistoryRecord($0, run: run) }
   }
 

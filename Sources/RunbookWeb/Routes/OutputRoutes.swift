@@ -1,4 +1,5 @@
 import Hummingbird
+import NIOCore
 import RunbookCore
 import RunbookReport
 
@@ -37,7 +38,11 @@ import RunbookReport
   }
 
   func download(_ visit: Visit) async throws -> Response {
-    let state = try await runs.facts(of: visit.parameter("run")).state
+    let run: WatchedFacts = try await runs.facts(of: visit.parameter("run"))
+    let state: RunState = run.state
+    if visit.query["stream"] == "check" {
+      return try downloadChecks(of: visit.query["task"] ?? "", in: run)
+    }
     if visit.query["attempt"] == "all" { return try downloadAll(visit.query, in: state) }
     let output = try select(visit.query, in: state)
     let (place, attempt) = (output.place, output.attempt)
@@ -59,12 +64,33 @@ import RunbookReport
     return Self.file("\(state.runID)-\(task).log", all, length: nil)
   }
 
+  /// What the task's failed checks have printed, in all its attempts.
+  private func downloadChecks(of task: String, in run: WatchedFacts) throws -> Response {
+    let entries: [LogIndex.Entry] = run.log.entries.filter { $0.task.description == task }
+    guard !entries.isEmpty || run.state.tasks.keys.contains(where: { $0.description == task })
+    else {
+      throw HTTPError(.notFound, message: "The run has no such task.")
+    }
+    let body: ResponseBody = ResponseBody { [store = runs.store, id = run.summary.id] writer in
+      for case .checks(let event) in entries.map(\.content) {
+        try await writer.write(
+          ByteBuffer(bytes: FailedChecks.output(ofEvent: event, of: id, in: store)))
+      }
+      try await writer.finish(nil)
+    }
+    return Self.file("\(run.summary.id)-\(task).check", body)
+  }
+
   private static func file(_ name: String, _ outputs: [PrintedOutput], length: Int?) -> Response {
-    let safeName = name.replacing(/[^A-Za-z0-9.\-]/.matchingSemantics(.unicodeScalar), with: "_")
     let body = ResponseBody(contentLength: length) { writer in
       for output in outputs { try await output.send(to: &writer) }
       try await writer.finish(nil)
     }
+    return file(name, body)
+  }
+
+  private static func file(_ name: String, _ body: ResponseBody) -> Response {
+    let safeName = name.replacing(/[^A-Za-z0-9.\-]/.matchingSemantics(.unicodeScalar), with: "_")
     return Response(status: .ok, body: body)
       .with(.contentType, "application/octet-stream")
       .with(.contentDisposition, "attachment; filename=\"\(safeName)\"")

@@ -67,6 +67,7 @@ import RunbookSystem
     var rows = HistoryRows(visit.language, plan: source?.plan, binding: source?.binding)
     try await runs.store.forEachFact(of: run.summary.id) { rows.take($0.fact) }
     if run.summary.state == .interrupted { rows.interrupt() }
+    if run.summary.isPartlyRolledBack { rows.markRollbackAsPartial() }
     let body = HistoryPage.body(rows.all, run.view(for: visit))
     return visit.page(body, title: run.title)
   }

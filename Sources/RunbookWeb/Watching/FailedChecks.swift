@@ -1,4 +1,5 @@
 import RunbookCore
+import RunbookEngine
 
 /// What failed checks have printed, as whole lines.
 enum FailedChecks {
@@ -7,6 +8,14 @@ enum FailedChecks {
     case .probeAnswered(_, let answer, _): output(of: [answer])
     case .polled(_, _, let answers), .rechecked(_, _, let answers): output(of: answers)
     default: []
+    }
+  }
+
+  static func output(ofEvent number: Int, of run: String, in store: any RunStore) async throws
+    -> [UInt8]
+  {
+    try await store.facts(of: run, after: number - 1, limit: 1).flatMap {
+      output(in: $0.fact.event)
     }
   }
 

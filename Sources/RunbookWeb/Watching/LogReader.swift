@@ -100,8 +100,7 @@ struct LogReader: Sendable {
     case .gap:
       return Array(words("some output was not kept", "une partie de la sortie manque").utf8)
     case .checks(let event):
-      let facts: [StoredFact] = try await store.facts(of: run, after: event - 1, limit: 1)
-      return facts.flatMap { FailedChecks.output(in: $0.fact.event) }
+      return try await FailedChecks.output(ofEvent: event, of: run, in: store)
     case .failure(let failure, let isInconclusive):
       return Array(words.failure(failure, isInconclusive).utf8)
     case .doubt(let doubt): return Array(words.doubt(doubt).utf8)

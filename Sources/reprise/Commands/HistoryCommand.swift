@@ -93,7 +93,8 @@ struct HistoryCommand: Command {
       table.expect(
         steps: PlanIndex(source.plan).steps.map(\.path), hosts: source.binding.hosts.map(\.name))
     }
-    var head: [Line] = [title(of: summary.isOver ? try await store.detailed(summary) : summary)]
+    let detailed: RunSummary = summary.isOver ? try await store.detailed(summary) : summary
+    var head: [Line] = [title(of: detailed)]
     func write(_ rows: ArraySlice<HistoryRow>) {
       let wanted: [HistoryRow] = filtered(rows)
       if json {
@@ -114,6 +115,7 @@ struct HistoryCommand: Command {
       written = fold.rows.count
     }
     if summary.state == .interrupted { fold.interrupt() }
+    if detailed.isPartlyRolledBack { fold.markRollbackAsPartial() }
     write(fold.all[written...])
   }
 
