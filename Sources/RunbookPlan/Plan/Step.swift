@@ -216,10 +216,14 @@ extension Step {
   /// The step's rollback runs after an action that did not succeed only if a `require` or an `unless` has preceded that
   /// action, or if a person says so.
   package var needsReasonToUndo: Bool {
-    guard case .code(let code, _) = rollback, changesHost, undoneBy == nil else { return false }
-    // The usual ways to say that there is nothing to undo can destroy nothing.
-    if code.text == "true" || code.text == ":" { return false }
-    return !isSafeToRepeat && isUndoneAnytime != true
+    guard case .code = rollback, changesHost, undoneBy == nil else { return false }
+    return !isSafeToRepeat && isUndoneAnytime != true && !hasIdleRollback
+  }
+
+  /// Its rollback is `true` or `:`, which destroys nothing and mends nothing.
+  package var hasIdleRollback: Bool {
+    guard case .code(let code, _) = rollback else { return false }
+    return code.text == "true" || code.text == ":"
   }
 
   /// The text of the step's `confirm` or `ask`.

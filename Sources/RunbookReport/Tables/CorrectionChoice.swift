@@ -47,7 +47,11 @@ package struct CorrectionChoice: Sendable {
     let undoesOnlyFailures: Bool =
       rewinding.plan.dropsNoResult && Set(rewinding.plan.undone).isSubset(of: rewinding.failures)
     // To skip such a rollback would put a half-changed host back into service, where the run leaves it for good.
-    let hasFailedOnRemovedHost: Bool = rewinding.failures.contains { id in
+    let unmended: [TaskID] = rewinding.plan.undone.filter {
+      offer.state.tasks[$0]?.hasFailed == true
+        && offer.state.index.step($0.step)?.hasIdleRollback == true
+    }
+    let hasFailedOnRemovedHost: Bool = (rewinding.failures + unmended).contains { id in
       (id.host.map { [$0] } ?? offer.state.batchHosts(of: id) ?? []).contains {
         offer.keeping?.without.contains($0) == true
       }
