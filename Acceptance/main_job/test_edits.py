@@ -428,6 +428,20 @@ def test_a_rewind_is_not_offered_again_for_what_it_would_keep_again(desk):
     assert not any("--rewind" in words for words in choices(desk.reprise(*first, status=1)))
 
 
+def test_show_leads_out_of_a_failure_that_a_kept_step_has_caused(desk):
+    steps = """step restart { run `cat cache > running` no rollback "a restart" }
+    step health { check `test ! -s running` }"""
+    (desk.runbooks / "cache").write_text("stale")
+    write(desk, steps)
+    desk.run(status=1)
+    write(desk, 'step clear { run `: > cache` no rollback "a cache" }\n' + steps)
+    desk.reprise(*choices(desk.reprise("resume", status=75))[0], status=1)
+    shown = desk.reprise("show")
+    assert "run restart a second time" in shown
+    desk.reprise(*choices(desk.reprise(*choices(shown)[0], status=75))[0])
+    assert text(desk, "running") == ""
+
+
 def test_what_a_wrong_item_has_left_is_not_blamed_on_the_corrected_one(desk):
     steps = """for table in ["adit"] {
       step dump { run `touch "$table.csv"; test "$table" = audit` rollback `rm "$table.csv"` } }"""

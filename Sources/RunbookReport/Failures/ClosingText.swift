@@ -103,7 +103,7 @@ package struct ClosingText {
     guard isBrief else { return [] }
     return situation.next.alternatives.filter { command in
       switch command {
-      case .rollback, .finishedByHand, .skipRollback: true
+      case .rollback, .finishedByHand, .skipRollback, .rerunKept: true
       // A plain resume does not get past an action whose `unless` has come to hold.
       case .actAgain: !state.troubledTasks.contains { $0.outcome == .failed(.unfinished) }
       default: false

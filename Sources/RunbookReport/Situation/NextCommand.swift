@@ -24,6 +24,8 @@ package enum NextCommand: Hashable, Sendable {
   case rewind(to: String, without: [String] = [])
   /// To the results that the run has kept from before a correction.
   case rewindKept
+  /// The same, if those are all of steps without a rollback, which must be named to run again.
+  case rerunKept([String])
   case rollback
   case rollbackWithout([String])
   case rollbackPastPointOfNoReturn
@@ -56,6 +58,7 @@ extension Commands {
     case .rewind(let step, let hosts):
       resume(state, flags("--rewind-to", [step]) + Self.without(hosts))
     case .rewindKept: resume(state, " --rewind")
+    case .rerunKept(let names): resume(state, " --rewind" + flags("--rerun", names))
     case .accept(let names), .finishedByHand(let names):
       resume(state, flags("--accept", names))
     case .skipRollback(let names): resume(state, flags("--skip-rollback", names))
@@ -119,6 +122,10 @@ extension ReportWords {
       self(
         "redo the steps from before the correction",
         "refaire les étapes antérieures à la correction")
+    case .rerunKept(let names):
+      self(
+        "rewind, and run \(Words.list(names)) a second time",
+        "revenir en arrière, et exécuter une seconde fois \(names.joined(separator: ", "))")
     case .skipRollback: self("leave that change in place", "laisser ce changement en place")
     case .rollback: self("undo what it changed", "annuler ce qu'il a changé")
     case .rollbackWithout: self("roll back without the lost hosts", "annuler sans les hôtes perdus")

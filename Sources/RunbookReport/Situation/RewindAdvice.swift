@@ -16,7 +16,7 @@ struct RewindAdvice {
       }
     }
     return rewinds
-      + (canRedoKept ? [.rewindKept] : [])
+      + redoingKept
       + (refusesCorrectedFile ? [.resumeAdopting] : [])
   }
 
@@ -27,12 +27,13 @@ struct RewindAdvice {
       && kept.contains { state.index.step($0.path) == nil && state.steps[$0]?.failure != nil }
   }
 
-  /// A rewind would only keep again what has no rollback, and end where the run stands.
-  private var canRedoKept: Bool {
-    let kept: Set<TaskID> = state.corrections.outdatedTasks
+  /// A plain rewind would only keep again what has no rollback, and end where the run stands.
+  private var redoingKept: [NextCommand] {
+    guard isPossible(CorrectionLedger.outdatedPlaces(in: state)) else { return [] }
+    let kept: [StepPath] = Set(state.corrections.outdatedTasks.map(\.step)).sorted()
     let isFutile: Bool =
-      !kept.isEmpty && kept.allSatisfy { state.index.step($0.step)?.reasonForNoRollback != nil }
-    return isPossible(CorrectionLedger.outdatedPlaces(in: state)) && !isFutile || needsRewindOfKept
+      !kept.isEmpty && kept.allSatisfy { state.index.step($0)?.reasonForNoRollback != nil }
+    return [isFutile && !needsRewindOfKept ? .rerunKept(kept) : .rewindKept]
   }
 
   private func isPossible(_ places: [Instance]) -> Bool {
