@@ -212,6 +212,12 @@ SUBSTITUTIONS = [
     ("set +e; (false; echo on); x=$(false; echo too); echo $x", "on\ntoo"),
     ("if x=$(false; echo on); then echo $x; fi", "on"),
     ("false || echo $?; : last; echo $_", "1\nlast"),
+    ("f() { x=$(cd missing; pwd); echo $x; }; f | cat", FAILS),
+    ("(trap : EXIT; x=$(false; echo on))", FAILS),
+    ("g() { :; }; f() { echo on > t; trap 'rm t' RETURN; g; cat t; }; f", "on"),
+    ("set -u +e; (false; echo on)", "on"),
+    ('set -a; : "$(seq 40000)"; /bin/echo on', "on"),
+    ("{ set -x; true; set +x; } 2> trace; wc -l < trace", "2"),
     ("yes | head -n 1; cat missing | gzip > out", FAILS),
 ]
 

@@ -285,6 +285,7 @@ def test_the_events_of_a_correction_hide_a_private_script(desk):
         ("true || curl -su ada -u ada:Hunter2", 64),
         ("true docker://nginx:1@sha256:0 ALLOW_EMPTY_PASSWORD=yes --secret=tls", 0),
         ('true || mysql -p"$HOME" -p shop -e x', 0),
+        ("true || sudo find /var/lib/mysql -perm 600 || journalctl -u mariadb -perr", 0),
         ("PGPASSWORD=$HOME PGUSER=app true", 0),
         ("echo x | sed 's/ DB_PASSWORD=old//'", 0),
     ],

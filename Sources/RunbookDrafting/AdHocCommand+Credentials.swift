@@ -7,7 +7,7 @@ extension AdHocCommand {
   package var spellsPassword: Bool {
     let search = #/\b(?:[ef]?grep|sed|awk)(?: +(?:'[^']*'|"[^"]*"|[^\s;&|]+))+/#
     let place =
-      #/(?:^|[\s;&|('"])(?:[A-Z0-9_]*(?:PASSWORD|PASSWD|_PWD|_TOKEN)=|--password[= ])|\b(?:mysql|mariadb)\w*(?: [^;&|]*?)? -p|\bcurl(?: [^;&|]*?)? (?:-u|--user) *['"]?[^\s:]+:/#
+      #/(?:^|[\s;&|('"])(?:[A-Z0-9_]*(?:PASSWORD|PASSWD|_PWD|_TOKEN)=|--password[= ])|(?:^|[;&|(] *|\bsudo(?: -u \S+)? |\bexec(?: -\S+)* \S+ )(?:\S*/bin/)?(?:mysql|mariadb)[\w-]*(?: [^;&|]*?)? -p|\bcurl(?: [^;&|]*?)? (?:-u|--user) *['"]?[^\s:]+:/#
     let noPassword = #/['"]?(?:[-$`\s\/;&|'"]|$|(?:yes|no|true|false|[01])\b)/#
     let text: String = code.replacing(search, with: "")
     return text.ranges(of: place).contains { found in

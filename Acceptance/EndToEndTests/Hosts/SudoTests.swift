@@ -40,6 +40,7 @@ struct SudoTests {
   @Test(
     arguments: [
       ("log_input", true), ("log_subcmds,log_format=json", true), ("log_subcmds", false),
+      ("intercept,log_format=json", true),
       ("log_output,use_pty", false), ("log_input\nDefaults:ada !log_input, !log_stdin", false),
     ].filter { Site.isUnderstood("Defaults " + $0.0) })
   func noSecretReachesTheLogsOfSudo(_ settings: String, isRefused: Bool) async throws {
@@ -57,8 +58,28 @@ struct SudoTests {
         """)
       let result = try await site.reprise("run", "work", environment: ["WORD": "made-up-word"])
       #expect(result.status == (isRefused ? 1 : 0), "\(result.bothStreams)")
-      #expect(result.text.contains("Defaults:LOGIN !log_") == isRefused)
+      #expect(result.text.contains("sudo visudo") == isRefused)
       #expect(try site.shell("cat \(host)/work/ran") == (isRefused ? "plain\n" : "plain\nbegun\n"))
+    }
+  }
+
+  @Test(.enabled(if: !Site.hasSudoRS), arguments: ["", "NOLOG_OUTPUT:"])
+  func noSecretIsPrintedIntoTheLogOfSudo(_ tag: String) async throws {
+    try await Site.withSudo("Defaults log_output\nada ALL=(ALL) NOPASSWD: \(tag) ALL") {
+      site, host in
+      try site.writeWork(
+        """
+        secret word from env "WORD"
+        as "root"
+        step save on all { write "\(host)/work/conf" { content `echo "$word"` } }
+        step derive on all { output token from `echo "x$word"` }
+        """)
+      let environment = ["WORD": "made-up-word"]
+      let preview = try await site.reprise("plan", "work", environment: environment)
+      #expect(preview.text.contains("+***") == !tag.isEmpty, "\(preview.bothStreams)")
+      let result = try await site.reprise("run", "work", environment: environment)
+      #expect(result.text.contains("NOLOG_OUTPUT:") == tag.isEmpty, "\(result.bothStreams)")
+      #expect(try site.shell("cat \(host)/work/conf") == "made-up-word\n")
     }
   }
 

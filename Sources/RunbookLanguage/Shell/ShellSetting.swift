@@ -36,13 +36,18 @@ enum ShellSetting: Sendable {
 
   /// Unlike `sh`, bash drops `-e` inside `$(…)`. The option that keeps it came with bash 4.4. An older one gets a trap before
   /// each command, which notes whether `-e` is on, and turns it on again in a new subshell.
+  ///
+  /// A subshell drops inherited traps when it sets one, so this one is set again first. Subshells inherit it only with `-T`,
+  /// which would fire the author's own RETURN trap in every function.
   private static let strictSubstitutions: String = #"""
     case ${SHELLOPTS-} in *errexit*nounset*pipefail*) shopt -s inherit_errexit 2>/dev/null || { \#
-    reprise_level=$BASH_SUBSHELL reprise_options=$-; set -T; trap 'reprise_last=$_; \#
+    reprise_level=$BASH_SUBSHELL reprise_options=$- reprise_watch='{ reprise_last=$_; export -n reprise_last; \#
     case $BASH_SUBSHELL:$reprise_options in $reprise_level:*) ;; *e*) set -e ;; esac; \#
     reprise_level=$BASH_SUBSHELL reprise_options=$-; \#
-    case $BASH_COMMAND in "set +o pipefail") ;; "set +"*e*) reprise_options= ;; "set -e"*) reprise_options=e ;; esac; \#
-    : "$reprise_last"' DEBUG; } ;; esac
+    case $BASH_COMMAND in "set +o pipefail") ;; "set +"*e* | "set -"*" +e"*) reprise_options= ;; \#
+    "set -e"*) reprise_options=e ;; "trap "*" RETURN"*) set +T ;; \#
+    "trap "* | "command trap "*) trap "$reprise_watch" DEBUG ;; esac; \#
+    : "$reprise_last"; } 2>/dev/null'; set -T; trap "$reprise_watch" DEBUG; } ;; esac
     """#
 
   /// Reads the files that `bash -l` reads. That option itself would let a profile print into outputs and

@@ -12,19 +12,21 @@ enum SudoAdvice {
     ("invalid option", "a password needs sudo-rs 0.2.11 or later; upgrade it, or use NOPASSWD"),
     ("incorrect password", "resume with the right password; it was not retried on this host"),
     ("must have a tty", "add `Defaults:LOGIN !requiretty` with `sudo visudo` on the host"),
+    ("log_input would", allowing("NOLOG_INPUT:")),
+    ("log_output would", allowing("NOLOG_OUTPUT:")),
     (
-      "log_input would",
-      "add `Defaults:LOGIN !log_input, !log_stdin` with `sudo visudo` on the host, or keep the secret in a file there"
-    ),
-    (
-      "log_subcmds may",
-      "add `Defaults:LOGIN !log_subcmds` with `sudo visudo` on the host, or keep the secret in a file there"
+      "a log of subcommands",
+      "add `Defaults:LOGIN !log_subcmds, !intercept` with `sudo visudo` on the host, and remove any tag `INTERCEPT:`"
     ),
     ("not allowed to run", "allow it with `sudo visudo` on the host: `LOGIN ALL=(USER) ALL`"),
     ("unknown user", "create the user on the host, or correct the step's `as`"),
     ("user '", "create the user on the host, or correct the step's `as`"),
     ("sudo: not found", "install sudo on the host, or log in as that user and remove `as`"),
   ]
+
+  private static func allowing(_ tag: String) -> String {
+    "put `\(tag)` before the commands of the login's rule with `sudo visudo` on the host, or keep the secret in a file there"
+  }
 
   /// The remedy line for a message from a host; none if it is not one of sudo's known refusals.
   static func lines(for message: String) -> [Line] {

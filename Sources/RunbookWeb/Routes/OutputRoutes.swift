@@ -120,7 +120,7 @@ import RunbookReport
     let usual: OutputStream =
       attempt.error.kept > 0 && (hasFailed || attempt.output.kept == 0) ? .error : .output
     guard let stream = query["stream"].map(OutputStream.init(rawValue:)) ?? usual else {
-      throw HTTPError(.badRequest, message: "`stream` must be output or error.")
+      throw HTTPError(.badRequest, message: "`stream` must be output, error or check.")
     }
     let place = OutputPage.Place(run: state.runID, task: id, key: key, stream: stream)
     return PrintedOutput(store: runs.store, place: place, attempt: attempt)
