@@ -38,7 +38,11 @@ struct Closing {
     var expected: Set<String> = offered
     if printed(in: closing.lines).contains(pointer) {
       let aside: [NextCommand] = next.alternatives.filter {
-        if case .finishedByHand = $0 { true } else { $0 == .rollback }
+        switch $0 {
+        case .rollback, .finishedByHand, .skipRollback, .rerunKept: true
+        case .actAgain: !state.tasks.values.contains { $0.outcome == .failed(.unfinished) }
+        default: false
+        }
       }
       expected = offered.subtracting(aside.map { commands.text(of: $0, state) }).union([pointer])
     }

@@ -34,7 +34,7 @@ package struct CheckExcerpt: Hashable, Sendable {
   }
 
   /// For a view with room for one line.
-  var cause: String? { lines.first(where: Self.isAlarming) ?? lines.last }
+  var cause: String? { lines.first(where: Self.isAlarming) ?? lines.first }
 
   /// For a view that does not lead to the whole output.
   var markedLines: [String] { lines + (isCut ? ["…"] : []) }
