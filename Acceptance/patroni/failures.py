@@ -71,7 +71,7 @@ class Operator:
         ]
         words = " ".join(screen.lower().split())
         if "skip this rollback" in words:
-            return next(c for c in offers if "--skip-rollback" in c)
+            return self.shown(offers, "reprise resume .*--skip-rollback.*")
         if self.fault.lost and for_the_lost:
             return for_the_lost[0]
         assert "edit the runbook" not in words, screen
@@ -88,8 +88,11 @@ class Operator:
         """The runbook's own command, or else the one to which the screen points."""
         if own := [c for c in offers if c.startswith("reprise rollback")]:
             return own[0]
+        return self.shown(offers, "reprise rollback .*")
+
+    def shown(self, offers, pattern):
         run = next(c for c in offers if c.startswith("reprise show")).split()[2]
-        return re.search(r"reprise rollback .*", self.cluster.reprise("show", run).stdout)[0]
+        return re.search(pattern, self.cluster.reprise("show", run).stdout)[0]
 
     def carry_on(self):
         while len(self.typed) < MOST_COMMANDS and (command := self.next_command()):

@@ -70,7 +70,8 @@ def test_a_rollback_that_would_lose_a_slot_must_be_told_to(cluster):
         done = cluster.reprise("rollback", "switchover", "--yes", status=1)
         text = done.stdout + done.stderr
         assert "audit would be lost" in said(text) and cluster.leader() == "pg2"
-        skip = re.search(r"reprise (.*--skip-rollback.*?) --state", text)[1]
+        shown = cluster.reprise("show", "switchover").stdout
+        skip = re.search(r"reprise (.*--skip-rollback.*?) --state", shown)[1]
         cluster.reprise(*shlex.split(skip), "--yes", status=None)
         assert cluster.leader() == "pg1"
 

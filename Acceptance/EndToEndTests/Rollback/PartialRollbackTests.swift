@@ -43,7 +43,8 @@ struct PartialRollbackTests {
   @Test func aFailedRollbackCanBeSkippedOnTheRecord() async throws {
     let failed = try await place.reprise("rollback", "work")
     #expect(failed.text.hasPrefix("This rollback cannot undo:\n    mail"), "\(failed.text)")
-    #expect(failed.status == 1 && failed.text.contains("--skip-rollback stuck"))
+    #expect(failed.status == 1 && failed.text.contains("reprise show"))
+    #expect(try await place.reprise("show", "work").text.contains("--skip-rollback stuck"))
     let refused = try await place.reprise("resume", "work", "--skip-rollback", "make")
     #expect(refused.status == 64 && refused.errorText.contains("can be skipped: stuck"))
     let done = try await place.reprise("resume", "work", "--skip-rollback", "stuck")

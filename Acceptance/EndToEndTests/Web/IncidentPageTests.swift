@@ -68,7 +68,7 @@ struct IncidentPageTests {
         "ada confirmed go: agreed with the team",
       ])
     try await browser.press(".tabs a[href$=history]")
-    try await browser.see("run rolled back")
+    try await browser.see("run partly rolled back")
     try await expectOwnAddresses()
     #expect(try await browser.complaints() == [])
   }
