@@ -64,7 +64,7 @@ let program: [Target] = [
   .systemLibrary(name: "CCommonMark", pkgConfig: "libcmark", providers: [.apt(["libcmark-dev"])]),
   .systemLibrary(name: "CYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
   .systemLibrary(name: "CSpawn"),
-  .target(name: "Resources", exclude: ["Actions", "Supervisor", "Web"]),
+  .target(name: "Resources", exclude: ["Actions", "Supervisor", "Templates", "Web"]),
   library("RunbookPlan", ["Resources"]),
   library("RunbookCore"),
   library("RunbookLanguage"),
@@ -106,10 +106,10 @@ let tests: [Target] = [
   test("ArchitectureTests", []),
   test("RunbookCoreTests", modules("RunbookRehearsal")),
   test(
-    "RunbookLanguageTests", modules("RunbookTestSupport", "LanguageFuzzing", "fuzz-language"),
+    "RunbookLanguageTests", modules("RunbookTestSupport", "RunbookSystem", "LanguageFuzzing", "fuzz-language"),
     exclude: ["Fixtures"]),
   test("RunbookEngineTests", modules("RunbookTestSupport")),
-  test("SimulationTests", modules("GeneratedRuns")),
+  test("SimulationTests", modules("GeneratedRuns", "RunbookSystem")),
   test("RunbookReportTests", modules("RunbookTestSupport", "RunbookSystem")),
   test(
     "RunbookJournalTests", modules("RunbookTestSupport", "RunbookApp", "JournalTestWriter"),

@@ -9,7 +9,7 @@ package struct RunbookMutator {
     "phase", "use", "parallel", "rolling", "for item in", "[", "]", "25%", "list", "optional",
     "single", "exported", "first of", "on failure", "on", "require", "unless",
     "run", "write", "stash", "upload", "download", "reboot", "reconnect", "line", "matching",
-    "parents", "validate", "confirm", "check", "rollback", "no rollback", "output",
+    "parents", "validate", "template", "without", "confirm", "check", "rollback", "no rollback", "output",
     "retry", "timeout", "as", "if interrupted rerun", "anytime", "content", "mode", "owner", "where", "is",
     "in", "from", "env", "file", "key", "command", "prompt", "when", "after", "by", "for", "within",
     "every", "lasting", "else", "says", "tcp", "http", "up to", "to", "and", "or", "not", "true",

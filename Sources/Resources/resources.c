@@ -102,6 +102,12 @@ static const struct {
   {"Supervisor/supervisor.sh", (Text){
 #embed "Supervisor/supervisor.sh" suffix(, 0)
   }},
+  {"Templates/inventory.py", (Text){
+#embed "Templates/inventory.py" suffix(, 0)
+  }},
+  {"Templates/jinja.py", (Text){
+#embed "Templates/jinja.py" suffix(, 0)
+  }},
   {"Web/openapi.yaml", (Text){
 #embed "Web/openapi.yaml" suffix(, 0)
   }},

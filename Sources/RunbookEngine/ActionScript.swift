@@ -28,7 +28,10 @@ extension ExchangeBuilder {
         let body = script(code, id, step)
         own.text += ActionScript.function("content", body)
         own.provide(for: body)
-      case .text?: own.text += #"content() { printf '%s' "$reprise_content"; }"#
+      case .text(let text)?: addContent(text, to: &own, id, step)
+      case .jinja?:
+        own.text += Self.printingFilledContent
+        (own.takesRendering, own.missing) = (true, contentReader(id, step).missing)
       case nil: break
       }
       own.text += "\n" + function
@@ -77,9 +80,9 @@ extension ExchangeBuilder {
     return values
   }
 
-  /// Whether the step installs a file whose content code mentions a secret.
+  /// Whether the step installs a file whose content mentions a secret.
   func writesSecret(_ id: TaskID, _ step: Step) -> Bool {
-    guard step.action?.file != nil, let code = step.action?.code else { return false }
+    guard step.action?.file != nil, let code = step.action.flatMap({ $0.code ?? $0.contentNames }) else { return false }
     return !script(code, id, step).secrets.isEmpty
   }
 }

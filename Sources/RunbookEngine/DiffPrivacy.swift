@@ -33,6 +33,14 @@ struct DiffPrivacy {
       texts.map { Self.bare(state.text($0, for: id, environment: step.environment)[...]) })
   }
 
+  /// A filter can turn a secret into anything, such as its hash. So a template's line is shown only if it comes out the same
+  /// with asterisks in the place of the secrets.
+  init(_ step: Step, renderedWithMasks text: String?) {
+    source = .few
+    guard let text, Source(mode: step.sourceMode) == .everyone else { return }
+    spelledOut = Set(text.utf8.split(separator: 0x0A).map { Self.bare(Substring($0)) })
+  }
+
   /// - Parameters:
   ///   - oldMode: octal; empty if there is no file yet.
   ///   - newMode: octal.

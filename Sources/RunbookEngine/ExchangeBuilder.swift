@@ -106,8 +106,8 @@ package struct ExchangeBuilder {
     return exchange
   }
 
-  /// The local file that a task uploads, as an absolute path; nil for any other task. Only the path of a
-  /// directory ends with a slash.
+  /// The local file that a task uploads, as an absolute path; nil for any other task. That of a
+  /// directory is the name of an `UploadedDirectory`.
   package func localPath(of id: TaskID) -> String? {
     guard let step = state.index.step(id.step), let transfer = step.action?.transfer else {
       return nil
@@ -318,7 +318,7 @@ extension ExchangeBuilder {
     guard let step = state.index.step(id.step) else { return [] }
     let table = state.plan.environments[step.environment]
     let last = state.tasks[id]?.attempts.last.flatMap { state.attempts[$0] }
-    let codes = last?.attempt.purpose == .rollback && !isReload ? step.rollbackCodes : step.codes
+    let codes = last?.attempt.purpose == .rollback && !isReload ? step.rollbackCodes : step.secretReaders
     return Set(
       codes.flatMap { Mentions(in: $0, table).secrets.values }
         + state.secretSlots(readBy: id).map(\.secretID))

@@ -32,6 +32,8 @@ package struct Exchange: Hashable, Sendable {
     package var secrets: [String: [UInt8]] = [:]
     /// Standard input is the file uploaded for the attempt (`Transport.bring`) instead of empty.
     package var readsInput = false
+    /// It prints the rendered template of its step, which the exchange gets last.
+    var takesRendering: Bool = false
     /// The name of a mentioned secret that has no value now. The script must not run without it.
     package var missing: String?
     /// Variables that get the path of the host's copy of a directory.

@@ -1,7 +1,7 @@
 import RunbookCore
 
-/// Files of the machine that runs the engine, which `upload` copies. A path that ends with a slash names a
-/// directory.
+/// Files of the machine that runs the engine, which `upload` copies. A directory is known by the name of its
+/// `UploadedDirectory`.
 ///
 /// No call blocks the cooperative pool. A file is opened anew for each piece, so that nothing is
 /// held open between the pieces of a transfer that may take hours.
@@ -24,6 +24,8 @@ package protocol LocalFiles: Sendable {
   func names(matching source: RemoteFile) async throws(DownloadProblem) -> [String]
   /// Copies a host's file to `path` and verifies it, continuing where an earlier call stopped.
   func download(_ source: RemoteFile, to path: String) async throws(DownloadProblem) -> FileDigest
+  /// The text of a template for one task.
+  func render(_ job: TemplateJob) async throws(TemplateProblem) -> String
 }
 
 extension LocalFiles {
@@ -34,7 +36,7 @@ extension LocalFiles {
   /// A file has the mode with which others can reach it from `base`, the directory of the runbook.
   func source(at path: String, from base: String?) async throws(LocalFileProblem) -> UploadSource {
     var found: UploadSource = try await source(at: path)
-    let closed: Int = await closedPermissions(of: path, from: base ?? ".")
+    let closed: Int = await closedPermissions(of: UploadedDirectory.path(named: path), from: base ?? ".")
     guard closed != 0 else { return found }
     found.digest.mode = found.digest.mode.map { $0 & ~closed }
     found.listing = found.listing.map { listing in
@@ -52,8 +54,12 @@ extension LocalFiles {
   }
 }
 
-/// Simulated machines have no directories.
+/// Simulated machines have no directories, and run no Jinja2.
 extension LocalFiles {
+  package func render(_ job: TemplateJob) async throws(TemplateProblem) -> String {
+    throw .unavailable("no program can be run here")
+  }
+
   package func source(at path: String) async throws(LocalFileProblem) -> UploadSource {
     UploadSource(digest: try await digest(of: path), listing: nil)
   }

@@ -32,14 +32,16 @@ package enum Compiler {
   ///   - parts: the text of `parts/NAME.runbook`, or nil where there is none.
   ///   - texts: a file with code or with the content of a `write`, by its path as the runbook has it.
   ///   - entries: the names in the directory at such a path; nil if it is no directory.
+  ///   - outlines: parses the files of a template.
   package static func compile(
     file: SourceFile, site: SourceFile? = nil, partNames: [String] = [],
     parts: (String) -> SourceFile? = { _ in nil },
     texts: @escaping (String) -> SourceFile? = { _ in nil },
-    entries: @escaping (String) -> [String]? = { _ in nil }
+    entries: @escaping (String) -> [String]? = { _ in nil },
+    outlines: @escaping JinjaOutline.Reader = { _ in .failure(.unavailable("no program can be run here")) }
   ) -> Result {
     withoutActuallyEscaping(parts) { parts in
-      let loader = FileLoader(partNames: partNames, parts: parts, texts: texts, entries: entries)
+      let loader = FileLoader(partNames: partNames, parts: parts, texts: texts, entries: entries, outlines: outlines)
       guard let main = loader.load(file, isSite: file.isSite) else {
         return Result(
           plan: nil, draft: nil, diagnostics: loader.diagnostics.inReadingOrder(),

@@ -312,6 +312,8 @@ extension Rehearsal.End {
 private struct RehearsedFiles: LocalFiles {
   func names(matching source: RemoteFile) -> [String] { ["file"] }
 
+  func render(_ job: TemplateJob) -> String { "" }
+
   /// Simulated hosts have only empty files.
   func download(_ source: RemoteFile, to path: String) -> FileDigest {
     FileDigest(size: 0, sha256: "")

@@ -8,14 +8,14 @@ import RunbookEngine
 /// It covers no timestamps or owners, so a resume from another checkout gets the same one. Stored runs have it pinned.
 struct LocalDirectory {
   private let root: String
+  private let exclusions: Exclusions
   private var index: [UInt8] = []
   private var entries: [DirectoryListing.Entry] = []
   /// For each entry, the position of its directory, or its own if it is one.
   private var directories: [Int] = []
 
-  /// - Parameter root: ends with a slash.
-  static func read(_ root: String) throws(LocalFileProblem) -> UploadSource {
-    var directory = LocalDirectory(root: root)
+  static func read(_ source: UploadedDirectory) throws(LocalFileProblem) -> UploadSource {
+    var directory = LocalDirectory(root: source.path, exclusions: Exclusions(source.patterns))
     try directory.add("", parent: 0)
     return try directory.hashed()
   }
@@ -48,6 +48,9 @@ struct LocalDirectory {
   ///   already have that directory, and with a wider mode.
   private mutating func add(_ name: String, parent: Int, closed: Int = 0) throws(LocalFileProblem) {
     let path = root + name
+    var status = stat()
+    guard lstat(path, &status) == 0 else { throw LocalFileReading.problem(path) }
+    if !name.isEmpty, exclusions.contain(name, isDirectory: status.st_mode & S_IFMT == S_IFDIR) { return }
     guard entries.count <= Limits.uploadEntries else {
       throw LocalFileProblem(
         path: root, reason: "it has more than \(Limits.uploadEntries) entries; upload a tar file")
@@ -55,8 +58,6 @@ struct LocalDirectory {
     guard !name.utf8.contains(10) else {
       throw LocalFileProblem(path: path, reason: "its name contains a line break")
     }
-    var status = stat()
-    guard lstat(path, &status) == 0 else { throw LocalFileReading.problem(path) }
     let own: Int = Int(status.st_mode & 0o755 | 0o400)
     let (mode, position) = (status.st_mode & S_IFMT == S_IFREG ? own & ~closed : own, entries.count)
     func append(_ kind: DirectoryListing.Entry.Kind, _ letter: String, size: Int, directory: Int) {

@@ -26,7 +26,7 @@ package struct LocalFileReading: LocalFiles {
 
   package func source(at path: String) async throws(LocalFileProblem) -> UploadSource {
     try await Self.offPool { () throws(LocalFileProblem) in
-      if path.hasSuffix("/") { return try LocalDirectory.read(path) }
+      if let directory = UploadedDirectory(name: path) { return try LocalDirectory.read(directory) }
       return UploadSource(digest: try Self.hash(path) { _ in }, listing: nil)
     }
   }

@@ -1,4 +1,5 @@
 import Foundation
+import RunbookSystem
 import Testing
 
 @testable import RunbookCore
@@ -42,7 +43,7 @@ import Testing
         file: example.file, site: standsAlone ? nil : site,
         parts: { name in Self.examples.first { $0.file.stem == name }?.file },
         texts: { SourceFile(name: $0, text: "listen $port;\n") },
-        entries: { $0.hasSuffix(".py") ? nil : ["__main__.py"] })
+        entries: { $0.hasSuffix(".py") ? nil : ["__main__.py"] }, outlines: Jinja.outline)
       let rendering = DiagnosticRenderer.render(result.diagnostics)
       #expect(result.diagnostics.isEmpty, "\(rendering)")
       #expect(Formatter.format(example.file).text == text, "\(example.file.name)")
@@ -81,7 +82,7 @@ import Testing
     // sight is made by LimitTests; ShellReviewTests ask this machine.
     let elsewhere: Set<DiagnosticCode> = [
       .unknownInput, .missingInput, .badInput, .tooLarge, .shellSyntax, .shellcheck,
-      .missingFile,
+      .missingFile, .noJinja,
     ]
     for code in DiagnosticCode.allCases where !elsewhere.contains(code) {
       #expect(shown.contains("[\(code.rawValue)]"), "\(code)")

@@ -1,4 +1,5 @@
 import Foundation
+import RunbookSystem
 
 @testable import RunbookCore
 @testable import RunbookLanguage
@@ -36,7 +37,7 @@ struct Fixture {
     return Compiler.compile(
       file: source, site: Self.read(name + ".site", as: "site.runbook"),
       partNames: Self.partNames, parts: { Self.read("parts/\($0).runbook") },
-      texts: { Self.read($0) })
+      texts: { Self.read($0) }, outlines: Jinja.outline)
   }
 
   /// The diagnostics of compiling and, where there is an inventory, of looking at it.

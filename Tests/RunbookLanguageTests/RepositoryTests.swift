@@ -1,4 +1,5 @@
 import Foundation
+import RunbookSystem
 import Testing
 
 @testable import RunbookCore
@@ -32,7 +33,8 @@ import Testing
     let result = Compiler.compile(
       file: file, site: Self.read(home + "site.runbook"),
       parts: { Self.read("\(home)parts/\($0).runbook") }, texts: { Self.read(home + $0) },
-      entries: { try? FileManager.default.contentsOfDirectory(atPath: Self.directory.path + "/" + home + $0) })
+      entries: { try? FileManager.default.contentsOfDirectory(atPath: Self.directory.path + "/" + home + $0) },
+      outlines: Jinja.outline)
     var diagnostics = result.diagnostics
     // The inventory of the reported site stands on its own machine.
     if let plan = result.plan, let declaration = plan.inventory,

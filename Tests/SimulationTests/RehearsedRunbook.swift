@@ -1,4 +1,5 @@
 import Foundation
+import RunbookSystem
 import Testing
 
 @testable import RunbookCore
@@ -56,7 +57,7 @@ struct RehearsedRunbook: CustomTestStringConvertible {
       texts: { read($0) },
       entries: {
         try? FileManager.default.contentsOfDirectory(atPath: "\(Self.root.path)/\(directory)/\($0)")
-      })
+      }, outlines: Jinja.outline)
     guard let plan = result.plan else {
       throw Missing(what: DiagnosticRenderer.render(result.diagnostics))
     }

@@ -12,6 +12,8 @@ struct InventoryFile {
   let isOverride: Bool
   let declaration: InventoryDeclaration
   let sources: [SourceFile]
+  /// Templates need more than `ansible-inventory` prints: see inventory.py.
+  var isForTemplates: Bool = false
 
   /// - Parameter runsAnsible: false for commands that execute nothing. Ansible runs inventory
   ///   scripts and plugins.
@@ -99,6 +101,9 @@ struct InventoryFile {
     let verbosity: Int = TextFile.entries(in: source) == nil ? 0 : 3
     let project: AnsibleProject = AnsibleProject(inventory: source)
     let extensions: [String] = hasOnlyData && !hasAnsiblesNames ? [AnsibleSource.readsINIFiles] : []
+    let lister: [String] =
+      isForTemplates && AnsiblePython.isInstalled
+      ? AnsiblePython.command(running: String(decoding: Resource.inventory, as: UTF8.self)) : ["ansible-inventory"]
     let command: [String] =
       plugins + extensions + project.settings + Self.plainOutput + [
         "ANSIBLE_INVENTORY_UNPARSED_FAILED=true", AnsibleSource.strictness,
@@ -106,8 +111,7 @@ struct InventoryFile {
         "ANSIBLE_ASK_VAULT_PASS=false",
         "ANSIBLE_INVENTORY_EXPORT=false",
         "ANSIBLE_VERBOSITY=\(verbosity)", "ANSIBLE_VERBOSE_TO_STDERR=true",
-        "ansible-inventory", "-i", Path.whole(source), "--list",
-      ] + project.options
+      ] + lister + ["-i", Path.whole(source), "--list"] + project.options
     let program: Program
     do throws(Program.Failure) {
       program = try Program.run("env", command, seconds: Limits.inventorySeconds)

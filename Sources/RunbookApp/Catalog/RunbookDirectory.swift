@@ -103,7 +103,7 @@ package struct RunbookDirectory {
     var result = Compiler.compile(
       file: main, site: site, partNames: TextFile.runbooks(in: parts), parts: part,
       texts: { TextFile.read($0, from: path) },
-      entries: { TextFile.entries(in: Path.join(path, $0)) })
+      entries: { TextFile.entries(in: Path.join(path, $0)) }, outlines: Jinja.outline)
     if let failure { throw failure }
     result.diagnostics += Binder.missingFiles(of: result) { name in
       TextFile.isFile(Path.join(path, name))
@@ -153,11 +153,15 @@ package struct RunbookDirectory {
   }
 
   /// Reads the inventory of a plan. The declared path is relative to the declaring file, `override` to the
-  /// current directory. A plan without groups needs no inventory.
+  /// current directory. A plan without groups needs no inventory, unless a template looks at hosts.
   package static func inventory(
     of plan: Plan, sources: [SourceFile], override: String?, runsAnsible: Bool = false
   ) throws(CommandError) -> (inventory: Inventory?, diagnostics: [Diagnostic]) {
-    guard !plan.groups.isEmpty else { return (nil, []) }
+    var templates: [JinjaTemplate] = []
+    plan.forEachStep { if let template = $0.jinjaTemplate { templates.append(template) } }
+    guard !plan.groups.isEmpty || templates.contains(where: { !JinjaTemplate.viewsOfFleet.isDisjoint(with: $0.names) }) else {
+      return (nil, [])
+    }
     let declared =
       plan.inventory
       ?? override.map { InventoryDeclaration(path: $0, origin: plan.origin) }
@@ -165,7 +169,8 @@ package struct RunbookDirectory {
     let path =
       override ?? Path.join(Path.directory(of: declared.origin.file), declared.path)
     let file = InventoryFile(
-      path: path, isOverride: override != nil, declaration: declared, sources: sources)
+      path: path, isOverride: override != nil, declaration: declared, sources: sources,
+      isForTemplates: !templates.isEmpty)
     return try file.read(runsAnsible: runsAnsible)
   }
 

@@ -1,7 +1,7 @@
 /// One thing that `doctor` looked at.
 package struct Finding {
   package enum Area: String {
-    case shell, ssh, agent, keys, hosts, graphs, runbooks, disk, state, library, config
+    case shell, ssh, agent, keys, hosts, graphs, templates, runbooks, disk, state, library, config
   }
   package enum Grade: String { case good, note, bad }
   package var area: Area

@@ -5,7 +5,7 @@ import RunbookSystem
 
 /// Checks that this machine has the tools and keys that the engine needs.
 package enum MachineHealth {
-  package static var findings: [Finding] { [shell, ssh, agent] + keys + [knownHosts, dot] + LibraryHealth.findings }
+  package static var findings: [Finding] { [shell, ssh, agent] + keys + [knownHosts, dot, jinja] + LibraryHealth.findings }
 
   private static var shell: Finding {
     do throws(Program.Failure) {
@@ -95,6 +95,19 @@ package enum MachineHealth {
         help: "verify each key once with ssh HOST, or pass --known-hosts or --accept-new-host-keys")
     }
     return Finding(area: .hosts, grade: .good, text: "~/.ssh/known_hosts")
+  }
+
+  private static var jinja: Finding {
+    guard let (version, hasAnsible) = try? Jinja.installation() else {
+      return Finding(
+        area: .templates, grade: .note, text: "Jinja2 is not installed: runbooks with templates can't run",
+        help: TemplateProblem.installation)
+    }
+    return hasAnsible
+      ? Finding(area: .templates, grade: .good, text: "Jinja2 \(version), with Ansible's filters")
+      : Finding(
+        area: .templates, grade: .note, text: "Jinja2 \(version), without Ansible's filters",
+        help: "only needed for filters such as to_json or regex_replace: install the package ansible-core")
   }
 
   private static var dot: Finding {

@@ -76,11 +76,7 @@ package struct AdoptedEdit: Sendable {
       return true
     }
     reduce(&step)
-    let reads = StepReads(step, before.plan.environments[step.environment])
-    let (old, new) = (before.hostVariables(of: id.host), after.hostVariables(of: id.host))
-    return Set(old.keys).union(new.keys).contains {
-      old[$0] != new[$0] && reads.reads($0, evenWithFallback: true)
-    }
+    return before.readsOtherVariable(step, on: id.host, in: after)
   }
 
   /// Whether the step, by its old path, does the same as before once `blank` has removed what does not count.

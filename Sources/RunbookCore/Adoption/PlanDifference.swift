@@ -73,6 +73,12 @@ package struct PlanDifference: Hashable, Sendable {
     around =
       Self.parts(Self.facets(old, before), Self.facets(new, after)) + order(before, after)
       + Self.hosts(oldBinding, newBinding) + Self.columns(of: new, oldBinding, newBinding)
+    // The variables of an edited template are stored anew, so they would differ without any edit of the inventory.
+    for step in before.steps where step.jinjaTemplate != nil && step.jinjaTemplate == after.step(step.path)?.jinjaTemplate {
+      let hosts = step.group.flatMap { oldBinding.groups[$0] } ?? oldBinding.hosts.map(\.name)
+      around += oldBinding.changedVariables(readBy: step, on: hosts, in: newBinding).map(\.part)
+    }
+    around = around.withoutRepeats
     // A value may be used where no step names it: in the `when` of a phase, in a `shell` function.
     var shown = Set(changed.flatMap(\.parts))
     let showsShell = shown.contains { $0.name == "shell" }

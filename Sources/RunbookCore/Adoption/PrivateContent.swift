@@ -1,21 +1,26 @@
-/// The text of a `content from file` whose source others may not read. It is stored with the run, but never shown.
+/// The text of a `content from file` or `from template` whose source others may not read. It is stored with the run, but never shown.
 struct PrivateContent {
-  private let text: Template
+  private let texts: [Template]
   /// The step's action with a mask in the place of the text.
   let maskedAction: Action
 
   init?(of step: Step) {
     guard let sourceMode = step.sourceMode, sourceMode & 0o004 == 0,
-      case .write(let path, .text(let text), let mode, let owner)? = step.action,
-      !text.pieces.isEmpty
+      case .write(let path, let content, let mode, let owner)? = step.action
     else { return nil }
-    self.text = text
+    switch content {
+    case .text(let text) where !text.pieces.isEmpty: texts = [text]
+    case .jinja(let template): texts = template.files.map { Template(text: $0.text) }
+    case .text, .code: return nil
+    }
     maskedAction = .write(
       path: path, content: .text(Template(text: CredentialMask.hidden)), mode: mode, owner: owner)
   }
 
   /// Whether `source` may be the file that the text was read from. There, a dollar sign may be doubled or begin a name.
-  func mayCome(from source: String) -> Bool {
+  func mayCome(from source: String) -> Bool { texts.contains { Self.mayBe($0, from: source) } }
+
+  private static func mayBe(_ text: Template, from source: String) -> Bool {
     text.pieces.allSatisfy { piece in
       switch piece {
       case .text(let text):

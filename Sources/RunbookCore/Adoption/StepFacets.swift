@@ -189,8 +189,9 @@ struct StepFacets {
   private func names(in step: Step, _ contents: StepContents) -> [Facet] {
     guard step.environment < plan.environments.count else { return [] }
     let table = plan.environments[step.environment]
-    let words = contents.names
-    var facets: [Facet] = []
+    let template = TemplateReads(step, binding)
+    let words = contents.names.union(template?.names ?? [])
+    var facets: [Facet] = template?.facets ?? []
     let reads = StepReads(step, table)
     let inScripts = reads.readByScripts(Set(table.meanings.keys).intersection(binding.inputs.keys), in: plan)
     for (name, meaning) in table.meanings.sorted(by: { $0.key < $1.key }) {

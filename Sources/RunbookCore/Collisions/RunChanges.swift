@@ -58,7 +58,7 @@ package struct RunChanges {
     let templates: [Template] =
       switch step.action {
       case .upload(_, let path, _, _)?: [path]
-      case .uploadDirectory(_, let path, _, _)? where hasDirectories: [path]
+      case .uploadDirectory(_, let path, _, _, _)? where hasDirectories: [path]
       case .stash(let globs, _)?: globs
       default: [step.action?.file].compactMap(\.self)
       }

@@ -1,8 +1,8 @@
 extension FileTransfer {
   /// The name by which `LocalFiles` knows the file or directory at this path.
   package func name(at path: String) -> String {
-    if path.hasSuffix("/") { return isDirectory ? path : path + "." }
-    return isDirectory ? path + "/" : path
+    if isDirectory { return UploadedDirectory(path: path.hasSuffix("/") ? path : path + "/", patterns: patterns).name }
+    return UploadedDirectory(name: path) == nil ? path : path + (path.hasSuffix("/") ? "." : "/.")
   }
 }
 

@@ -128,9 +128,10 @@ package struct Divergence: Sendable {
   }
 
   private func hostsWithOtherColumns(for step: Step) -> [String] {
-    guard let group = step.group, before.binding.hosts != after.binding.hosts else { return [] }
+    guard let group = step.group, before.binding != after.binding else { return [] }
+    let forTemplate = Set(before.binding.changedVariables(readBy: step, on: before.pool(of: group), in: after.binding).map(\.host))
     return before.pool(of: group).filter {
-      before.hostVariables(of: $0) != after.hostVariables(of: $0)
+      forTemplate.contains($0) || before.hostVariables(of: $0) != after.hostVariables(of: $0)
     }
   }
 
@@ -148,14 +149,8 @@ package struct Divergence: Sendable {
   }
 
   private func readsOtherColumn(_ step: Step, on host: String, at place: Instance) -> Bool {
-    guard before.tasks.contains(TaskID(step.path, host: host, batch: place.batch)) else {
-      return false
-    }
-    let reads = StepReads(step, before.plan.environments[step.environment])
-    let (old, new) = (before.hostVariables(of: host), after.hostVariables(of: host))
-    return Set(old.keys).union(new.keys).contains {
-      old[$0] != new[$0] && reads.reads($0, evenWithFallback: true)
-    }
+    before.tasks.contains(TaskID(step.path, host: host, batch: place.batch))
+      && before.readsOtherVariable(step, on: host, in: after)
   }
 
   // MARK: - Blocks

@@ -5,6 +5,7 @@ final class AttemptTracker {
   /// The scheduler's latest word on whether attempts may start.
   var isBarred: Bool = false
   let downloads: DownloadTracker
+  let renderings: RenderTracker
   private var followers: [AttemptKey: Follower] = [:]
   /// Attempts that the driver cancelled because their `timeout` had passed.
   private var overdue: Set<AttemptKey> = []
@@ -26,11 +27,12 @@ final class AttemptTracker {
     self.uploads = uploads
     self.output = output
     downloads = DownloadTracker(context, run, secrets)
+    renderings = RenderTracker(context)
     uploads.onEnd = { [weak self] in self?.uploadEnded($0, $1) }
   }
 
   func isTracked(_ key: AttemptKey) -> Bool {
-    followers[key] != nil || uploads.contains(key) || downloads.contains(key)
+    followers[key] != nil || uploads.contains(key) || downloads.contains(key) || renderings.contains(key)
   }
 
   func isHeldBack(_ key: AttemptKey) -> Bool { followers[key]?.state == .heldBack }
@@ -52,17 +54,43 @@ final class AttemptTracker {
     }
   }
 
-  /// Sends an attempt's exchange. For an `upload`, transfers the file first.
+  /// Sends an attempt's exchange. For an `upload`, transfers the file first, and for a template, renders it.
   private func start(_ key: AttemptKey, _ attempt: AttemptState) {
     if let end = run.state.handover(of: attempt)?.endWithoutStart(of: attempt, in: run.state) {
       close(key, end)
       return context.requestTurn()
+    }
+    if attempt.attempt.purpose == .forward, run.state.index.step(attempt.task.step)?.jinjaTemplate != nil {
+      return render(key, of: attempt.task)
     }
     guard attempt.attempt.purpose == .forward,
       let path = secrets.builder.localPath(of: attempt.task)
     else { return send(key, attempt) }
     followers[key] = nil
     uploads.begin(key, of: attempt.task, path: path)
+  }
+
+  private func render(_ key: AttemptKey, of task: TaskID) {
+    followers[key] = nil
+    do {
+      if let job = try secrets.builder.templateJob(for: task) { renderings.begin(key, on: run.state.site(of: task), job) }
+    } catch {
+      close(key, ExchangeEnd(verdict: .notStarted(error.text)))
+      context.requestTurn()
+    }
+  }
+
+  func rendered(_ key: AttemptKey, _ result: Result<String, TemplateProblem>) {
+    guard renderings.contains(key) else { return }
+    switch result {
+    case .failure(let problem): close(key, ExchangeEnd(verdict: .notStarted(problem.text(maskedBy: secrets.vault.redactor))))
+    case .success(let text):
+      run.afterCommit {
+        if self.renderings.contains(key), let attempt = self.run.state.attempts[key] {
+          self.send(key, attempt, rendered: text)
+        }
+      }
+    }
   }
 
   private func uploadEnded(_ key: AttemptKey, _ outcome: UploadTracker.Outcome) {
@@ -77,18 +105,20 @@ final class AttemptTracker {
     }
   }
 
-  private func send(_ key: AttemptKey, _ attempt: AttemptState, values: [String: String] = [:]) {
+  private func send(_ key: AttemptKey, _ attempt: AttemptState, values: [String: String] = [:], rendered: String? = nil) {
     guard let link = hosts[run.state.site(of: attempt.task)],
       var exchange = secrets.builder.exchange(
         for: attempt.task, attempt.attempt, now: context.clock.now())
     else { return }
     exchange.environment.merge(values) { $1 }
+    if let rendered { exchange = secrets.builder.adding(rendered: rendered, to: exchange, of: attempt.task) }
     if let problem = exchange.problem {
       // An earlier owner died before sending the attempt, and this owner can't read a secret that it needs.
       close(key, ExchangeEnd(verdict: .notStarted(problem)))
       return context.requestTurn()
     }
     uploads.forget(key)
+    renderings.forget(key)
     followers[key] = Follower(now: context.clock.now())
     link.send(.exchange(exchange))
   }
@@ -266,12 +296,14 @@ final class AttemptTracker {
   private func forget(_ key: AttemptKey) {
     followers[key] = nil
     uploads.forget(key)
+    renderings.forget(key)
     downloads.forget(key)
   }
 
   func forget(on host: Target) {
     followers = followers.filter { run.state.site(ofAttempt: $0.key) != host }
     uploads.forget(on: host)
+    renderings.forget(on: host)
   }
 
   /// Stops following the attempts that were abandoned with their host.
@@ -351,7 +383,7 @@ final class AttemptTracker {
   /// Tells the host to terminate the action. The host then reports the end as usual.
   func cancel(_ key: AttemptKey) {
     guard let task = run.state.attempts[key]?.task else { return }
-    if uploads.contains(key) {
+    if uploads.contains(key) || renderings.contains(key) {
       // Nothing was sent yet: there is nothing to end on the host.
       close(key, ExchangeEnd(verdict: .notStarted("cancelled before it started")))
       context.requestTurn()

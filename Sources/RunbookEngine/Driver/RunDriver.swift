@@ -169,6 +169,7 @@ package actor RunDriver {
     case .uploadChecked(let key, let verdict, let answer): uploads.asked(key, verdict, answer)
     case .packed(let key, let result): uploads.packed(key, result)
     case .brought(let key, let problem): uploads.brought(key, problem)
+    case .rendered(let key, let result): attempts.rendered(key, result)
     case .downloaded(let key, let result): attempts.downloaded(key, result)
     case .journalFailed(let error): run.journalFailed(error)
     }
@@ -272,6 +273,7 @@ package actor RunDriver {
     inquiries.requestDueStatuses()
     uploads.startDueWork(&group)
     attempts.downloads.startDueWork(&group)
+    attempts.renderings.startDueWork(&group)
     let deadlines = [
       attempts.nextDeadline, inquiries.nextDeadline, uploads.nextDeadline,
       hosts.nextRetry(after: now),

@@ -32,7 +32,7 @@ extension DriverContext.Input {
     switch self {
     case .connected, .notConnected, .report, .printed, .stamped, .hashed, .filesRead,
       .uploadChecked,
-      .packed,
+      .packed, .rendered,
       .brought,
       .downloaded, .timer(_?):
       true

@@ -220,7 +220,7 @@ final class UploadTracker {
     group.addTask { [context, path = upload.path] in
       do throws(LocalFileProblem) {
         context.mailbox.put(
-          .packed(key: key, .success(try await files.parcel(of: listing, in: path))))
+          .packed(key: key, .success(try await files.parcel(of: listing, in: UploadedDirectory.path(named: path)))))
       } catch {
         context.mailbox.put(.packed(key: key, .failure(error)))
       }

@@ -153,16 +153,24 @@ actor TaskProber {
     let path = builder.localPath(of: id)
     let source = path.flatMap { uploads[$0] }
     let text = source?.listing == nil ? await uploadedText(path, size: source?.digest.size) : nil
-    var reply = try await ask(
-      builder.questions(for: id, key: "", localText: text, listing: source?.listing), for: id)
+    var questions = builder.questions(for: id, key: "", localText: text, listing: source?.listing)
+    switch await render(id, builder) {
+    case .failure(let problem)?:
+      return .observed([.taskEnded(id, .failed(.notStarted(problem.text(maskedBy: vault.redactor))))])
+    case .success(let rendered)?: questions = questions.map { builder.adding(rendered: rendered, to: $0, of: id) }
+    case nil: break
+    }
+    var reply = try await ask(questions, for: id)
     if step.changesHost, reply.end.verdict == .complete {
       var row = ForecastRow(task: id, verdict: .wouldRun)
       if step.hasFile, let answer = reply.answers.last {
+        let masked = try? await render(id, builder, isMasked: true)?.get()
         let difference = FileDifference(
           redactor: vault.redactor, hasSecret: builder.writesSecret(id, step),
           unreadable: unreadable,
-          privacy: DiffPrivacy(of: id, step, uploading: source?.digest.mode, in: state))
-        if let path, let listing = source?.listing {
+          privacy: step.jinjaTemplate == nil
+            ? DiffPrivacy(of: id, step, uploading: source?.digest.mode, in: state) : DiffPrivacy(step, renderedWithMasks: masked))
+        if let path = path.map(UploadedDirectory.path(named:)), let listing = source?.listing {
           row.change = try await change(of: listing, in: path, answer, difference, id, builder)
         } else if !step.hasDirectory {
           row.change = difference.change(answer)
@@ -195,6 +203,11 @@ actor TaskProber {
       await readAllSecrets(state.plan.secrets)
     }
     return .observed(events(of: reply, id, step, state))
+  }
+
+  /// Nil unless the task writes a template.
+  private func render(_ id: TaskID, _ builder: ExchangeBuilder, isMasked: Bool = false) async -> Result<String, TemplateProblem>? {
+    do { return await (try builder.templateJob(for: id, isMasked: isMasked))?.render(with: files) } catch { return .failure(error) }
   }
 
   /// The checks that read the outputs in the reply. Nil if there are none, or an output is invalid or secret.

@@ -66,7 +66,7 @@ struct VariableRules: FilePass {
         + (onHost ? "; for an inventory column, write `$host_\(name)`" : ""))
   }
 
-  private func readInCode(
+  func readInCode(
     _ name: String, _ symbol: Symbol, _ range: SourceRange, _ context: CodeContext
   ) {
     if context.role != .shell { availabilityRules.check(name, at: range) }

@@ -68,6 +68,9 @@ package enum DiagnosticCode: String, CaseIterable, Hashable, Sendable {
   case shellSyntax = "R316"
   case shellcheck = "R317"
   case missingFile = "R318"
+  case unlistedValue = "R319"
+  case badTemplate = "R350"
+  case noJinja = "R351"
   case batchSelection = "R330"
   case badLine = "R326"
   case idleValidation = "R327"
@@ -540,6 +543,23 @@ extension DiagnosticCode {
     Inside `rolling db`, `db` means the current batch. A `from output` group that selects from `db` \
     and is first used there contains only hosts of that batch, so a step such as "drain via the \
     leader" is skipped for all other batches. Select the leader from a second group with the same hosts.
+    """,
+    .unlistedValue:
+      """
+    `content from file` fills in only the names after `with`. This file has another of the runbook's \
+    values, so the host would get a text such as `$db_password` where you may expect the password. \
+    List the name. If the dollar sign belongs in the file, copy it with `upload`, use `content from \
+    template`, in which a dollar sign is plain text, or rename the runbook's value.
+    """,
+    .badTemplate:
+      """
+    Jinja2 can't parse this template, or it uses something that only Ansible has, such as `lookup` \
+    or a collection's filter. Pass such a value in as an input, a secret or an output.
+    """,
+    .noJinja:
+      """
+    Templates are parsed and rendered by Jinja2 on this machine, with the Python of Ansible if that \
+    is installed, and with `python3` otherwise. Hosts need neither. `reprise doctor` shows what is found.
     """,
     .missingFile:
       """

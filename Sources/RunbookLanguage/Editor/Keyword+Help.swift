@@ -99,8 +99,8 @@ extension Keyword {
       )
     case .upload:
       (
-        "upload \"LOCAL\" to \"PATH\" [{ [mode \"0640\"] [owner \"USER:GROUP\"] }]",
-        "Copies a local file to each host. Has a built-in rollback."
+        "upload \"LOCAL\" to \"PATH\" [without \"PATTERN\", …] [{ [mode \"0640\"] [owner \"USER:GROUP\"] }]",
+        "Copies a local file or directory to each host. Has a built-in rollback."
       )
     case .download:
       ("download \"PATH\" to \"LOCAL\"", "Copies a file from each host and verifies its checksum.")
@@ -160,8 +160,8 @@ extension Keyword {
       )
     case .content:
       (
-        "content \"TEXT\" | CODE | from file \"F\" with a, b",
-        "The file's content: a string, the output of CODE, or a file beside the runbook."
+        "content \"TEXT\" | CODE | from file \"F\" with a, b | from template \"F\"",
+        "The file's content: a string, the output of CODE, or a file or Jinja template beside the runbook."
       )
     case .mode: ("mode \"0640\"", "The file's mode.")
     case .parents: ("parents [\"0755\"]", "Creates the missing directories above the file, with this mode.")

@@ -236,7 +236,7 @@ struct MentionFinder {
     case .text(let text)?: take(text)
     case .lines(let edits)?:
       for text in edits.flatMap({ [$0.text, $0.pattern, $0.section, $0.before] }) { take(text) }
-    case .file(let path, let names)?:
+    case .file(let path, let names)?, .template(let path, let names)?:
       takeFile(path)
       for name in names { read(name) }
     case nil: break

@@ -42,6 +42,12 @@ package struct Binder {
       hosts: binder.storedHosts(), groups: binder.members, inputs: binder.inputs)
     let delegates = binder.delegateGroups.flatMap { binder.members[$0.id] ?? [] }
     binding.delegates = delegates.isEmpty ? nil : Set(delegates).sorted()
+    binding.templateInventory = inventory.flatMap { inventory in
+      let groups = plan.groups.compactMap { group in
+        binder.members[group.id].map { TemplateInventory.Group(name: group.name, hosts: $0) }
+      }
+      return TemplateVariables.of(inventory, for: plan, selected: binder.selected, declared: groups)
+    }
     binding.givenInputs = inputs.isEmpty ? nil : inputs.keys.sorted()
     if !binder.diagnostics.hasErrors { binder.checkLengths(in: binding) }
     binder.warnAboutSelection()

@@ -15,6 +15,8 @@ package struct Inventory: Sendable {
     var obstacles: [String: AnsibleVariables.Obstacle] = [:]
     /// Columns that were lists.
     var lists: Set<String> = []
+    /// For templates: Ansible's variables, with their own names and types.
+    var ansibleVariables: [String: JSON]?
   }
 
   package let file: SourceFile
@@ -24,6 +26,8 @@ package struct Inventory: Sendable {
   /// False where the header has mistakes, so that no row can be read.
   var knowsHosts = true
   var ansibleGroups: AnsibleGroups?
+  /// The variables that are known to come from encrypted files.
+  var vaultedVariables: Set<String> = []
   /// Names that several columns share. An error only if the runbook uses them.
   var ambiguousColumns: [String: Diagnostic] = [:]
   /// Columns that are stored with a run only if the runbook reads them.

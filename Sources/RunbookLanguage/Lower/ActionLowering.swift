@@ -23,6 +23,11 @@ struct ActionLowering: FilePass {
         return lowerDirectory(local, write, context)
       }
       pathRules.checkFile(write.path)
+      if let pattern = write.leftOut.first {
+        report(
+          .misplacedForm, "`without` leaves files out of a directory, but this uploads one file", pattern.range,
+          help: "end both paths with `/`, or remove `without`")
+      }
       return .upload(
         local: valueLowering.template(local, context),
         path: valueLowering.template(write.path, context), mode: literalRules.mode(of: write),
@@ -61,10 +66,11 @@ struct ActionLowering: FilePass {
         .needsAction, "`validate` checks one file, but this uploads a directory", code.range,
         help: "use the step's `check`, or upload that file in its own step")
     }
+    for pattern in write.leftOut { literalRules.checkText(pattern, "the pattern") }
     return .uploadDirectory(
       local: valueLowering.template(local, context),
       path: valueLowering.template(write.path, context), mode: literalRules.mode(of: write),
-      owner: literalRules.owner(of: write))
+      owner: literalRules.owner(of: write), without: write.leftOut.compactMap(valueLowering.plainText).unlessEmpty)
   }
 
   func lower(_ write: WriteSyntax, _ context: ReadingContext) -> Action {
@@ -75,7 +81,8 @@ struct ActionLowering: FilePass {
     case .code(let code)?:
       content = .code(codeLowering.lower(code, .init(role: .text, group: context.group)))
     case .text(let text)?: content = .text(valueLowering.template(text, context))
-    case .file(let path, let names)?: content = .text(text(of: path, names, context))
+    case .file(let path, let names)?: content = .text(ContentLowering(scope: scope).text(of: path, names, context))
+    case .template(let path, let names)?: content = TemplateLowering(scope: scope, path: path).lower(with: names, context)
     case .lines(let edits)?: return lower(edits, of: write, context)
     case nil:
       if !write.isDamaged {
@@ -116,57 +123,6 @@ struct ActionLowering: FilePass {
       return .editLines(path: path, edits: edits, mode: mode, owner: owner)
     }
     return .setLine(path: path, text: text, matching: edits[0].pattern, mode: mode, owner: owner)
-  }
-
-  /// Reads a file beside the runbook into a template. `$NAME` and `${NAME}` are replaced only for `names`,
-  /// because configuration files are full of other dollar signs.
-  private func text(
-    of path: StringSyntax, _ names: [Name], _ context: ReadingContext
-  ) -> Template {
-    guard let name = valueLowering.plainText(path), name != "?" else { return Template(text: "") }
-    guard let file = loader.text(name) else {
-      report(
-        .missingFile, "`\(name)` can't be read", path.range,
-        help: "a relative path starts from the runbook's directory")
-      return Template(text: "")
-    }
-    guard String(validating: file.bytes, as: UTF8.self) != nil else {
-      report(
-        .notUTF8, "`\(name)` is not UTF-8", path.range,
-        help: "save it as UTF-8, or copy it unchanged: `upload \"\(name)\" to \"…\"`")
-      return Template(text: "")
-    }
-    // The content reaches the host in a variable, which limits its size and can't hold NUL.
-    if file.bytes.count > Limits.contentFileBytes || file.bytes.contains(0) {
-      report(
-        .tooLarge,
-        file.bytes.contains(0)
-          ? "`\(name)` is not a text file"
-          : "`\(name)` is larger than \(Limits.contentFileBytes >> 10) KiB",
-        path.range,
-        help: "copy it unchanged: `upload \"\(name)\" to \"…\"`")
-      return Template(text: "")
-    }
-    var missing = Dictionary(names.map { ($0.text, $0.range) }) { first, _ in first }
-    let known = missing
-    var pieces: [StringSyntax.Piece] = []
-    var rest = 0
-    for (start, reference) in VariableReference.all(in: file.bytes[...]) {
-      let word = file.text(reference.name)
-      guard let end = reference.end, let range = known[word] else { continue }
-      missing[word] = nil
-      pieces.append(.init(content: .text(file.text(SourceRange(rest, start))), range: path.range))
-      pieces.append(.init(content: .name(word), range: range))
-      rest = end
-    }
-    pieces.append(
-      .init(content: .text(file.text(SourceRange(rest, file.bytes.count))), range: path.range))
-    for (word, range) in missing.sorted(by: { $0.value.start < $1.value.start }) {
-      report(
-        .unused, "`$\(word)` does not appear in `\(name)`", range,
-        help: "write `$\(word)` or `${\(word)}` there, or remove the name here")
-    }
-    return valueLowering.template(StringSyntax(pieces: pieces, range: path.range), context)
   }
 }
 

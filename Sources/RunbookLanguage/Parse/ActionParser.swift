@@ -64,12 +64,21 @@ struct ActionParser: Grammar {
     return .ask(text, by: by, keyword: keyword)
   }
 
-  /// `upload "LOCAL" to "PATH" [{ [mode "0644"] [owner "u:g"] }]`
+  /// `upload "LOCAL" to "PATH" [without "PATTERN", …] [{ [mode "0644"] [owner "u:g"] }]`
   func upload(_ keyword: SourceRange) -> ActionSyntax? {
     guard let local = stringParser.requiredString("the file to copy"), optionParser.require("to"),
       let path = stringParser.requiredString("the destination path")
     else { return nil }
     var manner = WriteSyntax(keyword: keyword, path: path)
+    var options = FormOptions("without")
+    while optionParser.option(&options) != nil {
+      while let pattern = stringParser.requiredString("a pattern such as \"*.pyc\"") {
+        manner.leftOut.append(pattern)
+        guard current.kind == .comma else { break }
+        advance()
+        cursor.mark(.softBreak)
+      }
+    }
     if current.kind == .leftBrace {
       _ = braceParser.braces(.upload, title: "`upload`") {
         writeForms(of: &manner, in: .upload)
@@ -228,16 +237,17 @@ struct ActionParser: Grammar {
     return edit
   }
 
-  /// `content from file "F" [with NAME, …]`
+  /// `content from file "F" [with NAME, …]`, or the same with `template`
   private func contentOfFile() -> WriteSyntax.Content? {
     advance()
-    guard optionParser.require("file"),
+    guard let kind = optionParser.oneOf(["file", "template"]),
       let path = stringParser.requiredString("a file beside the runbook")
     else {
       return nil
     }
     var names: [Name] = []
-    guard cursor.isWord("with"), !current.isFirstOnLine else { return .file(path, names: names) }
+    var content: WriteSyntax.Content { kind == "file" ? .file(path, names: names) : .template(path, names: names) }
+    guard cursor.isWord("with"), !current.isFirstOnLine else { return content }
     repeat {
       advance()
       guard cursor.isName() else {
@@ -247,6 +257,6 @@ struct ActionParser: Grammar {
       names.append(Name(text: cursor.text(current), range: current.range))
       advance()
     } while current.kind == .comma
-    return .file(path, names: names)
+    return content
   }
 }

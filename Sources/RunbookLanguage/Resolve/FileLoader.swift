@@ -7,6 +7,7 @@ final class FileLoader {
   private let texts: (String) -> SourceFile?
   /// The names in a directory; nil for anything else.
   let entries: (String) -> [String]?
+  let outlines: JinjaOutline.Reader
   private var loadedParts: [String: LoadedFile?] = [:]
   private var loadedTexts: [String: SourceFile] = [:]
   private(set) var sources: [SourceFile] = []
@@ -15,12 +16,14 @@ final class FileLoader {
 
   init(
     partNames: [String], parts: @escaping (String) -> SourceFile?,
-    texts: @escaping (String) -> SourceFile?, entries: @escaping (String) -> [String]?
+    texts: @escaping (String) -> SourceFile?, entries: @escaping (String) -> [String]?,
+    outlines: @escaping JinjaOutline.Reader
   ) {
     self.partNames = partNames
     self.parts = parts
     self.texts = texts
     self.entries = entries
+    self.outlines = outlines
   }
 
   func report(_ diagnostic: Diagnostic) { diagnostics.report(diagnostic) }

@@ -443,6 +443,8 @@ struct WriteSyntax: Sendable {
     case text(StringSyntax)
     /// `from file "F" with a, b`: its text, in which only these names are replaced.
     case file(StringSyntax, names: [Name])
+    /// `from template "F" with a, b`
+    case template(StringSyntax, names: [Name])
     case lines([Edit])
   }
   /// `line …` or `no line …`
@@ -466,6 +468,8 @@ struct WriteSyntax: Sendable {
   var validate: CodeSyntax?
   var mode: StringSyntax?
   var owner: StringSyntax?
+  /// The patterns of an upload's `without`.
+  var leftOut: [StringSyntax] = []
   var isDamaged = false
 }
 

@@ -11,6 +11,9 @@ package protocol ActionKind: Sendable {
   /// The runbook's own code in the action.
   var code: Code? { get }
   var templates: [Template] { get }
+  /// The names in a content that the engine fills in. They come as code that never runs, so that the content gets secrets
+  /// by the same rule as code does.
+  var contentNames: Code? { get }
 
   /// Whether it writes, moves or copies files, which triggers `apply`.
   var changesFiles: Bool { get }
@@ -52,6 +55,7 @@ package protocol ActionKind: Sendable {
 /// Script and rollback have no default: every action has to decide them.
 extension ActionKind {
   var code: Code? { nil }
+  var contentNames: Code? { nil }
   var changesFiles: Bool { file != nil }
   var file: Template? { nil }
   var paths: [Template] { file.map { [$0] } ?? templates }
@@ -92,6 +96,8 @@ package struct FileTransfer: Sendable {
   /// it prints which entries differ.
   package var isNeeded: ActionProgram
   package var isDirectory: Bool = false
+  /// What to leave out of a directory.
+  package var patterns: [String] = []
 }
 
 /// The facts about a task from which an action computes its parameters.

@@ -2,22 +2,24 @@
 struct DirectoryUploadAction: ActionKind {
   /// The entries that differ travel as one file.
   let archive: UploadAction
+  /// Those of `without`.
+  let patterns: [String]
 
   var name: String { archive.name }
-  var source: String { archive.source }
+  var source: String { archive.source + without }
   var line: String { archive.line }
   var deed: String? { "uploads a directory" }
   var templates: [Template] { archive.templates }
   var changesFiles: Bool { true }
   var transfer: FileTransfer? {
-    FileTransfer(localPath: archive.local, isNeeded: call("reprise_judge_tree"), isDirectory: true)
+    FileTransfer(localPath: archive.local, isNeeded: call("reprise_judge_tree"), isDirectory: true, patterns: patterns)
   }
 
   var script: ActionProgram? { call("reprise_upload_tree") }
   func values(_ context: ActionContext) -> [String: String] {
     archive.values(context).merging(["reprise_parcel": ""]) { $1 }
   }
-  func forecast(_ text: (Template) -> String) -> String? { archive.forecast(text) }
+  func forecast(_ text: (Template) -> String) -> String? { archive.forecast(text).map { $0 + without } }
 
   /// With `hasLocalText`, the preview of one of its files.
   func preview(hasLocalText: Bool) -> ActionProgram? {
@@ -31,6 +33,8 @@ struct DirectoryUploadAction: ActionKind {
       ownChanges: .duringLaterTasksOnHost, recheck: call("reprise_compare_tree"),
       survives: call("reprise_survives"))
   }
+
+  private var without: String { patterns.isEmpty ? "" : " without " + UploadedDirectory.list(patterns) }
 
   private func call(_ function: String) -> ActionProgram {
     .builtIn(

@@ -18,6 +18,11 @@ extension Limits {
   package static let commentCharacters: Int = 1000
 
   package static let contentFileBytes: Int = 96 << 10
+  /// Of a template, and of its result.
+  package static let renderedBytes: Int = 512 << 10
+  package static let templateFiles: Int = 100
+  /// For one host.
+  package static let templateSeconds: Int = 20
   /// `plan` compares a larger upload by its checksum.
   package static let uploadDiffBytes: Int = 512 << 10
   /// A host answers with one byte for each, and an answer has at most 64 KiB.

@@ -3,13 +3,15 @@
 package indirect enum Action: Codable, Hashable, Sendable {
   package enum Content: Codable, Hashable, Sendable {
     case code(Code)
+    /// Only that of a `content from file` can name secrets.
     case text(Template)
+    case jinja(JinjaTemplate)
   }
   case run(Code)
   case write(path: Template, content: Content, mode: String?, owner: String?)
   case stash(globs: [Template], to: Template?)
   case upload(local: Template, path: Template, mode: String? = nil, owner: String? = nil)
-  case uploadDirectory(local: Template, path: Template, mode: String?, owner: String?)
+  case uploadDirectory(local: Template, path: Template, mode: String?, owner: String?, without: [String]? = nil)
   case setLine(path: Template, text: Template, matching: Template?, mode: String?, owner: String?)
   /// Any other `line` forms than the one of `setLine`, which stored plans have.
   case editLines(path: Template, edits: [LineEdit], mode: String?, owner: String?)
@@ -27,9 +29,10 @@ package indirect enum Action: Codable, Hashable, Sendable {
     case .stash(let globs, let directory): StashAction(globs: globs, directory: directory)
     case .upload(let local, let path, let mode, let owner):
       UploadAction(local: local, destination: .init(path: path, mode: mode, owner: owner))
-    case .uploadDirectory(let local, let path, let mode, let owner):
+    case .uploadDirectory(let local, let path, let mode, let owner, let patterns):
       DirectoryUploadAction(
-        archive: .init(local: local, destination: .init(path: path, mode: mode, owner: owner)))
+        archive: .init(local: local, destination: .init(path: path, mode: mode, owner: owner)),
+        patterns: patterns ?? [])
     case .setLine(let path, let text, let pattern, let mode, let owner):
       LineAction(
         edits: [LineEdit(text: text, pattern: pattern)], destination: .init(path: path, mode: mode, owner: owner))

@@ -78,6 +78,8 @@ package struct Binding: Codable, Hashable, Sendable {
   /// The steps that the selection leaves out, in the order of the plan; nil if there are none.
   package var omitted: [StepPath]?
   package var command: AdHocCommand?
+  /// Nil unless the plan has a template.
+  package var templateInventory: TemplateInventory?
 
   package init(hosts: [Host] = [], groups: [GroupID: [String]] = [:], inputs: [String: Value] = [:])
   {

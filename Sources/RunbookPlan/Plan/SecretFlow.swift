@@ -66,7 +66,7 @@ package struct SecretFlow: Sendable {
     prepare(plan)
     var givers: [Giver] = []
     plan.forEachStep { step in
-      let action = step.action?.code
+      let action = step.action.flatMap { $0.code ?? $0.contentNames }
       if action != nil || !step.outputs.isEmpty { givers.append(Giver(step, action)) }
     }
     // Repeat until nothing changes: in a hand-built plan, a reader may come before its writer.
@@ -78,7 +78,7 @@ package struct SecretFlow: Sendable {
     guard !outputs.isEmpty else { return }
     plan.forEachStep { step in
       var found: Set<Reading> = []
-      for code in step.codes {
+      for code in step.secretReaders {
         forEachMention(in: code, of: step.path, step.environment) {
           if case .output(let reading) = $0 { found.insert(reading) }
         }
@@ -223,4 +223,9 @@ package struct SecretFlow: Sendable {
     shellMentions[environment].forEach(pass)
     functions[environment].forEach(in: code.text) { functionMentions[$1].forEach(pass) }
   }
+}
+
+extension Step {
+  /// All of the step that gets the secrets which it mentions.
+  package var secretReaders: [Code] { codes + [action?.contentNames].compactMap(\.self) }
 }

@@ -105,7 +105,7 @@ extension Step {
     var onEngine = [pointOfNoReturn?.overrideFile].compactMap(\.self)
     var onHost: [Template] = []
     switch action {
-    case .upload(let local, let path, _, _)?, .uploadDirectory(let local, let path, _, _)?,
+    case .upload(let local, let path, _, _)?, .uploadDirectory(let local, let path, _, _, _)?,
       .download(let path, let local)?:
       onEngine.append(local)
       onHost = [path]

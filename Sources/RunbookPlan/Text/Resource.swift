@@ -35,6 +35,9 @@ package enum Resource {
   package static let sudo: [UInt8] = bytes(of: "Supervisor/sudo.sh")
   package static let supervisor: [UInt8] = bytes(of: "Supervisor/supervisor.sh")
 
+  package static let inventory: [UInt8] = bytes(of: "Templates/inventory.py")
+  package static let jinja: [UInt8] = bytes(of: "Templates/jinja.py")
+
   package static let openAPI: [UInt8] = bytes(of: "Web/openapi.yaml")
   package static let pageStyle: [UInt8] = bytes(of: "Web/page.css")
   package static let pageScript: [UInt8] = bytes(of: "Web/page.js")

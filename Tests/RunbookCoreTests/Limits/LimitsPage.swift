@@ -58,6 +58,9 @@ enum LimitsPage {
     | An approval's comment, a note, or the reason for a run | \(Limits.commentCharacters) characters | refused |
     | Notes of one run | \(Limits.notesPerRun) | refused |
     | `content from file` | \(bytes: Limits.contentFileBytes) | refused; use `upload` |
+    | A template, and its result | \(bytes: Limits.renderedBytes) | refused; the step fails |
+    | Files of one template | \(Limits.templateFiles) | refused |
+    | Rendering a template for one host | \(Limits.templateSeconds) s | the step fails |
     | Entries in an uploaded directory | \(Limits.uploadEntries) | the step fails; use tar |
     | Files that a `download` matches | \(Limits.downloadMatches) | the step fails; use tar |
     | A downloaded file that changes at every read | under \(bytes: Limits.changingFileBytes) | \

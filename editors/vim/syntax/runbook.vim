@@ -10,7 +10,7 @@ syntax keyword runbookAction run write stash upload download reboot reconnect co
 syntax keyword runbookCheck require unless check tcp http says
 syntax keyword runbookOption on where after when by of as if interrupted rerun anytime retry timeout every up to
 syntax keyword runbookOption restricted reserved within for lasting else failure stop continue no keep nothing at end from is
-syntax keyword runbookOption content mode owner line matching before create parents validate with section summary language env file directory key command prompt
+syntax keyword runbookOption content mode owner line matching before create parents validate with without template section summary language env file directory key command prompt
 syntax keyword runbookOption point return overridden result fresh yielding dispensable login
 syntax keyword runbookOperator and or not in
 syntax keyword runbookConstant true false

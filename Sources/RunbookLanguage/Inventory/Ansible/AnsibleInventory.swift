@@ -26,7 +26,9 @@ enum AnsibleInventory {
       return (nil, [AnsibleOutline.refusal(of: file) ?? AnsibleSource.notRun(on: file)])
     }
     guard let groups = AnsibleGroups(members) else { return (nil, [tooDeep(file)]) }
-    return inventory(file, groups, root["_meta"]?["hostvars"]?.members ?? [:], declaration)
+    var reading = inventory(file, groups, root["_meta"]?["hostvars"]?.members ?? [:], declaration)
+    reading.inventory?.vaultedVariables = Set((root["_meta"]?["vaulted"]?.elements ?? []).compactMap(\.text))
+    return reading
   }
 
   private static func inventory(
@@ -56,7 +58,7 @@ enum AnsibleInventory {
       inventory.rows.append(row)
     }
     if inventory.rows.isEmpty { return (nil, [unreadable(file, "this inventory lists no hosts")]) }
-    // Ansible has decrypted any vault files, and does not say which variables came from them.
+    // Ansible has decrypted any vault files, and an export does not say which variables came from them.
     inventory.privateColumns = columns.subtracting(["name", "groups"])
     inventory.columns = columns.sorted()
     let declared = [
@@ -124,7 +126,7 @@ enum AnsibleInventory {
     }
     return Inventory.Row(
       host: host, range: range, problem: problem, ansibleName: name, obstacles: obstacles,
-      lists: variables.lists.union(["groups"]))
+      lists: variables.lists.union(["groups"]), ansibleVariables: variables.forTemplates)
   }
 
   static func tooDeep(_ file: SourceFile) -> Diagnostic {

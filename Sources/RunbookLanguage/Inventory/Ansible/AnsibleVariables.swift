@@ -57,6 +57,13 @@ struct AnsibleVariables {
     }
   }
 
+  /// The variables as they are, but with a refusal in the place of each whose value is uncertain.
+  var forTemplates: [String: JSON] {
+    contested.reduce(into: variables) { variables, name in
+      variables[name] = ["__refused": .string("`\(name)` is \(Obstacle.contested.rawValue): \(Obstacle.contested.help)")]
+    }
+  }
+
   /// Ansible's own password variables, and the variables that they are plain aliases of.
   private mutating func findPasswords() {
     var waiting = variables.keys.filter { $0.hasPrefix("ansible_") && CredentialName.fits($0) }
