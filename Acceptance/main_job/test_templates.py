@@ -111,7 +111,7 @@ def test_inputs_outputs_and_cells_are_never_evaluated(desk):
         ("{{ hostvars['web-9'].ip }}", "no host `web-9`"),
         ("{{ ansible_memtotal_mb | default(1) }}", "`ansible_memtotal_mb` is one of Ansible's facts"),
         ("{{ role_path is defined }}", "`role_path` is not supported"),
-        ("{{ hostvars['web-1']['i' ~ 'p'] | default(1) }}", "add `with ip`"),
+        ("{{ hostvars['web-1'][word] | default(1) }}", "add `with ip`"),
         ("{{ circle }}", "`circle` refers to itself"),
         ("{{ looked_up | default(1) }}", "`lookup()` is not supported"),
         ("{{ url }}", "add `with token`"),
@@ -119,7 +119,8 @@ def test_inputs_outputs_and_cells_are_never_evaluated(desk):
     ],
 )
 def test_what_has_no_value_fails_with_its_line(desk, template, problem):
-    hosts = ansible(circle="{{ circle }}", looked_up="{{ lookup('env', 'X') }}", url="a:{{ token }}")
+    variables = {"circle": "{{ circle }}", "looked_up": "{{ lookup('env', 'X') }}"}
+    hosts = ansible(url="a:{{ token }}", word="ip", **variables)
     site(desk, f"first\n{template}\n", TOKEN + 'step use { check `test -n "$token"` }', hosts=hosts)
     screen = " ".join(desk.reprise("run", "work", status=1).split())
     assert "app.j2:2: " in screen and problem in screen
