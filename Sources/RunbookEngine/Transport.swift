@@ -14,6 +14,10 @@ package protocol Transport: Sendable {
     to destination: Destination, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
   ) async throws(TransportError) -> (link: any HostLink, facts: HostFacts)
 
+  /// Says that `connect` will probably be called for these hosts soon, in this order. The transport may log in meanwhile,
+  /// if that changes nothing on them and nothing about the result of `connect`. Does not wait.
+  func expect(_ hosts: [Host])
+
   /// Transfers the file of an `upload` on a separate channel, continuing where an earlier call stopped.
   /// Returns when the host has all of it.
   ///
@@ -23,6 +27,10 @@ package protocol Transport: Sendable {
 
   /// Closes the resources that links share (threads, sockets). Close the links first.
   func shutDown() async
+}
+
+extension Transport {
+  package func expect(_ hosts: [Host]) {}
 }
 
 /// A living connection to one host's supervisor loop.

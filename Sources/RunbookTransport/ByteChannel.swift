@@ -28,6 +28,13 @@ package enum ByteChannelEvent: Sendable {
   case closed(String)
 }
 
+/// A channel that was opened before its host's turn.
+package struct EarlyLogin: Sendable {
+  let channel: any ByteChannel
+  /// Whether the host's name still leads where it did.
+  let leadsToHost: @Sendable () async -> Bool
+}
+
 /// Opens byte channels: the part in which local, libssh2 and OpenSSH transports differ.
 package protocol Dialer: Sendable {
   /// Starts `command` through the login shell of `host` without a terminal.
@@ -38,10 +45,22 @@ package protocol Dialer: Sendable {
   func dialForBulk(
     _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel
+  /// How many calls of `dialEarly` may be underway without holding up other dials.
+  var earlyLogins: Int { get }
+  /// Like `dial`, but it asks nobody and accepts no new host key. Nil if the host has to wait for its turn.
+  func dialEarly(
+    _ host: Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+  ) async throws(TransportError) -> EarlyLogin?
   func shutDown() async
 }
 
 extension Dialer {
+  package var earlyLogins: Int { 0 }
+
+  package func dialEarly(
+    _ host: Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+  ) async throws(TransportError) -> EarlyLogin? { nil }
+
   package func dialForBulk(
     _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {

@@ -25,6 +25,8 @@ struct PlaceFinder: Transport {
     return made
   }
 
+  func expect(_ hosts: [Host]) { transport.expect(hosts) }
+
   func bring(_ uploadData: UploadData, to destination: Destination) async throws(UploadProblem) {
     try await transport.bring(uploadData, to: destination)
   }

@@ -83,6 +83,8 @@ struct PlaceGuard: Transport {
     return try await transport.connect(to: destination, handshake: handshake, receive: receive)
   }
 
+  func expect(_ hosts: [Host]) { transport.expect(hosts.filter { doubts[$0.name] == nil }) }
+
   func bring(_ uploadData: UploadData, to destination: Destination) async throws(UploadProblem) {
     try await transport.bring(uploadData, to: destination)
   }

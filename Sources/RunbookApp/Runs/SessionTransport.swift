@@ -65,6 +65,8 @@ package struct SessionTransport: Transport {
     return made
   }
 
+  package func expect(_ hosts: [Host]) { remote.expect(hosts.filter { $0.route == nil }) }
+
   package func bring(_ uploadData: UploadData, to host: Destination) async throws(UploadProblem) {
     try await transport(to: host).bring(uploadData, to: host)
   }

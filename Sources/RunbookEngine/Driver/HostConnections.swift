@@ -41,6 +41,8 @@ final class HostConnections {
   private var retiredLinks: [any HostLink] = []
   /// Hosts that an earlier owner reached and that have not answered yet.
   private var hostsToMeet: Set<Target> = []
+  /// The hosts of coming batches that the transport has been told of.
+  private var expected: Set<String> = []
   private var linkCount: Int = 0
   /// Distinguishes this owner from an owner with the same epoch that drives a copy of the journal.
   private let ownerNonce: String = String(UInt64.random(in: .min ... .max), radix: 36)
@@ -114,6 +116,18 @@ final class HostConnections {
     let dial = dialer(for: host)
     group.addTask { [context] in
       context.mailbox.put(await DialTimer.$current.withValue(timer) { await dial() })
+    }
+  }
+
+  /// Tells the transport which hosts are next, if a step has started in a `rolling`. Nothing is journaled before their turn.
+  func expectComingHosts(after facts: [Fact]) {
+    for fact in facts {
+      guard case .stepStarted(let step, _) = fact.event, !step.batch.isEmpty else { continue }
+      let names: [String] = run.state.comingHosts(at: step).filter { name in
+        links[.host(name)] == nil && connecting[.host(name)] == nil && expected.insert(name).inserted
+      }
+      if names.isEmpty { continue }
+      context.transport.expect(names.compactMap { try? run.state.login(to: .host($0)).host })
     }
   }
 

@@ -21,6 +21,7 @@ package final class AutoDialer: Dialer {
     var said: Set<String> = []
   }
 
+  private let connector: SSHConnector
   private let libssh2: SSHDialer
   private let openSSH: OpenSSHDialer
   private let prompter: LoginPrompter?
@@ -31,7 +32,7 @@ package final class AutoDialer: Dialer {
   package init(
     options: SSHOptions = SSHOptions(), notice: @escaping @Sendable (String) -> Void = { _ in }
   ) {
-    let connector = SSHConnector(options: options)
+    connector = SSHConnector(options: options)
     let threads = IOThreads()
     libssh2 = SSHDialer(connector: connector, threads: threads, defersToOpenSSH: true)
     openSSH = OpenSSHDialer(connector: connector, threads: threads)
@@ -76,6 +77,26 @@ package final class AutoDialer: Dialer {
       memory.withLock { _ = $0.failedWithOpenSSH.insert(place) }
     }
     return try await dial(host, command: command, receive: receive)
+  }
+
+  package var earlyLogins: Int { connector.earlyLogins }
+
+  package func dialEarly(
+    _ host: Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+  ) async throws(TransportError) -> EarlyLogin? {
+    try await connector.logInEarly(to: host) { () async throws(TransportError) -> any ByteChannel in
+      let failure: SSHFailure
+      do throws(SSHFailure) {
+        return try await libssh2.open(.remote(host), command: command, isEarly: true, receive: receive)
+      } catch {
+        failure = error
+      }
+      guard let reason = failure.beyondLibSSH2 else { throw failure.error }
+      let channel: any ByteChannel = try await openSSH.open(
+        .remote(host), command: command, manner: .init(isEarly: true), receive: receive)
+      remember(Place(host), host, reason)
+      return channel
+    }
   }
 
   package func shutDown() async {

@@ -28,6 +28,8 @@ struct LoginKeys {
   private(set) var agent: SSHAgent?
   /// Why libssh2 can't be used, if one of the user's keys has a certificate.
   private(set) var certificateReason: String?
+  /// Whether a key may wait for the operator's touch.
+  private(set) var hasSecurityKey: Bool = false
   /// Keys that were refused.
   var tried: [String] = []
   /// Keys that could not be offered, and why.
@@ -94,6 +96,7 @@ struct LoginKeys {
       certificateReason = "offer the certificate \(file.path)-cert.pub"
     }
     if file.isSecurityKey {
+      hasSecurityKey = true
       needsOpenSSH.append("sign with the security key \(file.path)")
       return
     }
@@ -146,6 +149,7 @@ struct LoginKeys {
   private mutating func add(_ candidate: Candidate, named name: String) {
     guard let key = candidate.publicKey else { return notes.append("\(name) is not a valid key") }
     guard used.insert(key).inserted else { return }
+    if key.type.hasPrefix("sk-") { hasSecurityKey = true }
     let isAllowed = !target.configuration.acceptedSignatures(for: key.type).isEmpty
     let isSupported = LibSSH2Support.isSupported(keyType: key.type)
     if !isSupported { needsOpenSSH.append("sign with the \(key.shortType) key \(name)") }

@@ -43,6 +43,8 @@ enum NameLookup {
     return try result.get()
   }
 
+  static func isAddress(_ name: String) -> Bool { (try? ask(name, 0, flags: AI_NUMERICHOST).get()) != nil }
+
   private final class Box: Sendable {
     let value: Mutex<Result<[Address], Unreachable>?>
     init(_ value: consuming Mutex<Result<[Address], Unreachable>?>) { self.value = value }

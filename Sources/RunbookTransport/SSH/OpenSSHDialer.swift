@@ -14,6 +14,7 @@ package final class OpenSSHDialer: Dialer {
     /// Prefer the fastest of the ciphers that the configuration allows.
     var isBulk: Bool = false
     var mayPrompt: Bool = true
+    var isEarly: Bool = false
   }
 
   private let connector: SSHConnector
@@ -42,13 +43,23 @@ package final class OpenSSHDialer: Dialer {
     try await open(host, command: command, manner: Manner(isBulk: true), receive: receive)
   }
 
+  package var earlyLogins: Int { connector.earlyLogins }
+
+  package func dialEarly(
+    _ host: Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+  ) async throws(TransportError) -> EarlyLogin? {
+    try await connector.logInEarly(to: host) { () async throws(TransportError) -> any ByteChannel in
+      try await open(.remote(host), command: command, manner: Manner(isEarly: true), receive: receive)
+    }
+  }
+
   func open(
     _ host: Destination, command: String, manner: Manner,
     receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(TransportError) -> any ByteChannel {
     guard case .remote(let host) = host else { preconditionFailure("ssh: asked to dial the local machine") }
     do throws(SSHFailure) {
-      let target = try await connector.target(for: host)
+      let target = try await connector.target(for: host, isEarly: manner.isEarly)
       return try await connector.connect(to: target, sharing: [.openSSH]) { () throws(SSHFailure) in
         do throws(TransportError) {
           let offer = self.laterOffers.withLock { $0[target.name] } ?? KeyOffer(for: target)
@@ -123,7 +134,9 @@ package final class OpenSSHDialer: Dialer {
       arguments = OpenSSHArguments.fastestFirst(ciphers: allowed) + arguments
     }
     HostLog(host)("starting ssh for \(host.address)")
-    switch OpenSSHClient.start(arguments, environment: askpass?.environment ?? [:], log: log) {
+    // `BatchMode` does not reach the `ssh` of a jump host.
+    let environment = askpass?.environment ?? (target.isEarly ? ["SSH_ASKPASS_REQUIRE": "never"] : [:])
+    switch OpenSSHClient.start(arguments, environment: environment, log: log) {
     case .success(let client): return client
     case .failure(.system(ENOENT)):
       throw OpenSSHConfigurationReader.failure(of: "ssh", .notInstalled)

@@ -4,7 +4,7 @@ import RunbookSystem
 
 /// What both SSH clients do before they connect: find out how the host is reached, and wait for its turn.
 struct SSHConnector: Sendable {
-  private let options: SSHOptions
+  let options: SSHOptions
   private let configurations: OpenSSHConfigurationReader
   private let pool: ConnectorPool
   private let queue: LoginQueue
@@ -16,12 +16,13 @@ struct SSHConnector: Sendable {
     queue = LoginQueue(prompter: options.prompter)
   }
 
-  func target(for host: Host) async throws(SSHFailure) -> SSHTarget {
+  func target(for host: Host, isEarly: Bool = false) async throws(SSHFailure) -> SSHTarget {
     try await run(host.address, through: [.configuration]) { () throws(SSHFailure) in
       do throws(TransportError) {
         let configuration = try configurations.configuration(
           for: host, by: Deadline(after: max(options.connectTimeout, .seconds(5))))
-        return SSHTarget(host: host, configuration: configuration, options: options)
+        let target = SSHTarget(host: host, configuration: configuration, options: options)
+        return isEarly ? target.early : target
       } catch {
         throw SSHFailure(error)
       }
@@ -37,7 +38,7 @@ struct SSHConnector: Sendable {
       target.address, through: [target.bottleneck] + others, discard: { $0.close() }, login)
   }
 
-  private func run<Value: Sendable>(
+  func run<Value: Sendable>(
     _ address: String, through bottlenecks: [LoginQueue.Bottleneck],
     discard: @escaping @Sendable (Value) -> Void = { (_: Value) in },
     _ work: @escaping @Sendable () throws(SSHFailure) -> Value

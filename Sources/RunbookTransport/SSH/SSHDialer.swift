@@ -37,12 +37,27 @@ package final class SSHDialer: Dialer {
     }
   }
 
+  package var earlyLogins: Int { connector.earlyLogins }
+
+  package func dialEarly(
+    _ host: Host, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+  ) async throws(TransportError) -> EarlyLogin? {
+    try await connector.logInEarly(to: host) { () async throws(TransportError) -> any ByteChannel in
+      do throws(SSHFailure) {
+        return try await open(.remote(host), command: command, isEarly: true, receive: receive)
+      } catch {
+        throw error.error
+      }
+    }
+  }
+
   /// Like `dial`, but the error tells `AutoDialer` whether to fall back to `ssh`.
   func open(
-    _ host: Destination, command: String, receive: @escaping @Sendable (ByteChannelEvent) -> Void
+    _ host: Destination, command: String, isEarly: Bool = false,
+    receive: @escaping @Sendable (ByteChannelEvent) -> Void
   ) async throws(SSHFailure) -> any ByteChannel {
     guard case .remote(let host) = host else { preconditionFailure("SSH: asked to dial the local machine") }
-    let target = try await target(for: host)
+    let target = try await target(for: host, isEarly: isEarly)
     return try await connector.connect(to: target) { () throws(SSHFailure) in
       try self.connect(target, command: command, receive: receive)
     }
@@ -88,8 +103,8 @@ package final class SSHDialer: Dialer {
     return keys.gap ?? (try? knownHosts.keys(for: target, by: deadline)).flatMap(LibSSH2Support.gap)
   }
 
-  private func target(for host: Host) async throws(SSHFailure) -> SSHTarget {
-    let target = try await connector.target(for: host)
+  private func target(for host: Host, isEarly: Bool) async throws(SSHFailure) -> SSHTarget {
+    let target = try await connector.target(for: host, isEarly: isEarly)
     if let reason = target.beyondLibSSH2 {
       throw SSHFailure(
         .refused(

@@ -12,6 +12,8 @@ struct SSHTarget: Sendable {
   var user: String
   var configuration: OpenSSHConfiguration
   var options: SSHOptions
+  /// The login comes before the host's turn.
+  private(set) var isEarly: Bool = false
   /// Whether the port comes from an inventory column named `port`, which may be meant for another service.
   private let hasPortOfColumn: Bool
 
@@ -35,6 +37,13 @@ struct SSHTarget: Sendable {
     if ["accept-new", "no", "off", "false"].contains(configuration["stricthostkeychecking"]) {
       self.options.acceptNewHostKeys = true
     }
+  }
+
+  /// The same for an early login. By its turn, the machine may have been replaced, so its key is not recorded.
+  var early: SSHTarget {
+    var target: SSHTarget = self
+    (target.isEarly, target.options.prompter, target.options.acceptNewHostKeys) = (true, nil, false)
+    return target
   }
 
   static var localUser: String {

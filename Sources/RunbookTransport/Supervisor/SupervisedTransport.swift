@@ -13,6 +13,7 @@ package final class SupervisedTransport: Transport {
   private let timing: LinkTiming
   private let sudo: SudoPasswords?
   private let pulses = IOThreads(limit: 1)
+  private let early: EarlyLogins
 
   /// - Parameters:
   ///   - shell: the words of the POSIX shell that hosts run the supervisor with.
@@ -25,7 +26,13 @@ package final class SupervisedTransport: Transport {
     self.dialer = dialer
     self.shell = shell
     self.timing = timing
+    early = EarlyLogins(concurrency: dialer.earlyLogins, lifetime: timing.earlyLogin) {
+      (host: Host) async throws(TransportError) -> WaitingShell? in
+      try await WaitingShell(on: host, by: dialer, shell: shell, nonce: Self.random(), timing: timing)
+    }
   }
+
+  package func expect(_ hosts: [Host]) { early.expect(hosts) }
 
   package func connect(
     to host: Destination, handshake: Handshake, receive: @escaping @Sendable (HostReport) -> Void
@@ -40,8 +47,26 @@ package final class SupervisedTransport: Transport {
     guard let pulse = pulses.assign() else {
       throw .unreachable("this process can't start another thread or was shut down")
     }
-    let nonce = Self.random()
+    // Both tries below name a new directory alike, in case the first one is only slow.
+    let (nonce, directoryID) = (Self.random(), Self.random())
     let log = HostLog(host)
+    if let row = host.host, let waiting = await early.take(row) {
+      var brief: LinkTiming = timing
+      brief.handshake = timing.earlyHandshake
+      let link = SupervisorLink(
+        nonce: nonce, timing: brief, log: log, sudo: sudo?.credential(for: host), receive: receive)
+      if let channel = await waiting.handOver(to: { link.take($0) }) {
+        let hello: [UInt8] = SupervisorProgram.hello(
+          handshake, run: run, hostName: hostName, nonce: nonce, directoryID: directoryID, shell: shell)
+        link.open(
+          channel, pulse: pulse, SupervisorProgram.resuming(with: hello, ageInSeconds: waiting.ageInSeconds))
+        if let facts = try? await link.handshaken() {
+          log("the supervisor is ready in the early login; \(facts.freeBytes >> 20) MiB are free")
+          return (link, facts)
+        }
+      }
+      log("the early login has ended or is out of date")
+    }
     let link = SupervisorLink(
       nonce: nonce, timing: timing, log: log, sudo: sudo?.credential(for: host), receive: receive)
     let channel: any ByteChannel
@@ -53,10 +78,11 @@ package final class SupervisedTransport: Transport {
       throw ProcessLimits.descriptorShortage.map { .unreachable($0) } ?? error
     }
     log("the shell is ready; starting the supervisor")
+    early.noteOrdinaryLogin()
     link.open(
       channel, pulse: pulse,
       SupervisorProgram.opening(
-        handshake, run: run, hostName: hostName, nonce: nonce, directoryID: Self.random(),
+        handshake, run: run, hostName: hostName, nonce: nonce, directoryID: directoryID,
         shell: shell))
     let facts = try await link.handshaken()
     log("the supervisor is ready; \(facts.freeBytes >> 20) MiB are free")
@@ -69,6 +95,7 @@ package final class SupervisedTransport: Transport {
   }
 
   package func shutDown() async {
+    early.shutDown()
     await pulses.shutDown()
     await dialer.shutDown()
   }
@@ -85,6 +112,10 @@ package final class SupervisedTransport: Transport {
 package struct LinkTiming: Sendable {
   /// For the answer to the handshake, counted from the opening of the channel.
   package var handshake = Duration.seconds(Limits.connectSeconds)
+  /// The same on an early login, unless that login itself took longer. A new login follows.
+  package var earlyHandshake: Duration = .seconds(2)
+  /// How long an early login waits for its host's turn.
+  package var earlyLogin: Duration = .seconds(60)
   /// From the handshake to the first ping.
   package var ping = Duration.seconds(20)
   /// For any sign of life after a ping; also the interval between later pings.

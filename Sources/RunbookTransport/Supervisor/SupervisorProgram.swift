@@ -18,12 +18,21 @@ package enum SupervisorProgram {
     _ handshake: Handshake, run: String, hostName: String, nonce: String, directoryID: String,
     shell: String
   ) -> [UInt8] {
-    var program = text
-    program += "_hello \(nonce) ".utf8
+    let call = hello(
+      handshake, run: run, hostName: hostName, nonce: nonce, directoryID: directoryID, shell: shell)
+    return sent(text + call, nonce)
+  }
+
+  /// The line that calls `_hello`.
+  static func hello(
+    _ handshake: Handshake, run: String, hostName: String, nonce: String, directoryID: String,
+    shell: String
+  ) -> [UInt8] {
+    var program = Array("_hello \(nonce) ".utf8)
     program += ShellWord.quote(shell)
     program += " \(run) \(hostName) \(EpochName.encode(handshake.epoch)) \(directoryID)".utf8
     program += " '\(handshake.owner)' '\(handshake.endMark)' \(handshake.outputLimit)\n".utf8
-    return sent(program, nonce)
+    return program
   }
 
   /// Like `opening`, for `bring.sh`, which receives the bytes of an upload.
@@ -146,7 +155,7 @@ package enum SupervisorProgram {
   /// The shell's `read` would go byte by byte and append line to line; `head` costs less than half of that.
   /// Some versions of `head` read ahead, so nothing more may be sent until the host answers. In every shell
   /// `IFS` starts as blank, tab, newline, which gives `_n` its newline without a fork.
-  private static func sent(_ program: [UInt8], _ nonce: String) -> [UInt8] {
+  static func sent(_ program: [UInt8], _ nonce: String) -> [UInt8] {
     let reader =
       "command -v head >/dev/null||{ printf '\\n\(nonce) G\\n\(nonce) U head\\n';exit;};"
       + "_n=${IFS#??};_p=$(head -c \(program.count));eval \"$_p\"\n"
