@@ -127,6 +127,7 @@ package actor RunDriver {
     if let end = run.end { return end }
     if let outcome = run.state.outcome { return await finish(outcome, last) }
     act(on: decisions.effects, fresh: fresh, &group)
+    hosts.expectComingHosts(after: decisions.facts)
     if let step = decisions.heldChange { pause.ask(about: step, in: run.state, &group) }
     pacer.turned(effects: decisions.effects.count, at: context.clock.now())
     checkDeadlines(&group)
