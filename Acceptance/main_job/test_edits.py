@@ -211,7 +211,7 @@ def test_the_first_command_takes_the_correction_past_the_canary(desk):
     assert (text(desk, "canary"), text(desk, "others")) == ("500", None)
 
 
-@pytest.mark.parametrize("choice, price", [(0, "700"), (1, "70000")])
+@pytest.mark.parametrize("choice, price", [(1, "700"), (2, "70000")])
 def test_only_the_command_that_says_so_repeats_an_irreversible_step(desk, choice, price):
     (desk.runbooks / "price").write_text("7")
     fail_at_the_gate(desk, CONVERT)
@@ -240,7 +240,7 @@ def test_one_choice_keeps_a_migration_and_repeats_a_failed_restart(desk):
         step restart { run `cp conf live` check `grep -q 2 live` no rollback "x" }""",
     )
     desk.run(status=1)
-    desk.reprise(*choices(desk.reprise("resume", "--input=port=2", status=75))[1])
+    desk.reprise(*choices(desk.reprise("resume", "--input=port=2", status=75))[2])
     assert (text(desk, "done"), text(desk, "live")) == ("once", "2")
 
 
@@ -416,16 +416,16 @@ def test_a_step_that_is_redone_after_a_kept_one_is_named_before_and_at_the_end(d
     (desk.runbooks / "price").write_text("1")
     fail_at_the_gate(desk, CONVERT)
     screen = desk.reprise("resume", "--input", "notice=Back soon", status=75)
-    assert "replace what banner left before that" in " ".join(screen.split())
-    assert "banner ran after it, not before" in desk.reprise(*choices(screen)[0])
+    assert "keep cents as it ran, and discard the result of banner" in " ".join(screen.split())
+    assert "banner ran after it, not before" in desk.reprise(*choices(screen)[1])
 
 
 def test_a_rewind_is_not_offered_again_for_what_it_would_keep_again(desk):
     (desk.runbooks / "price").write_text("1")
     write(desk, CONVERT)
     desk.run(status=1)
-    first = choices(desk.reprise("resume", "--input", "notice=Back soon", status=75))[0]
-    assert not any("--rewind" in words for words in choices(desk.reprise(*first, status=1)))
+    redoing = choices(desk.reprise("resume", "--input", "notice=Back soon", status=75))[1]
+    assert not any("--rewind" in words for words in choices(desk.reprise(*redoing, status=1)))
 
 
 def test_show_leads_out_of_a_failure_that_a_kept_step_has_caused(desk):

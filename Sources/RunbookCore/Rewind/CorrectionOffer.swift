@@ -2,7 +2,7 @@
 package struct CorrectionOffer: Sendable {
   package struct Rewinding: Sendable {
     package let plan: RewindPlan
-    /// The tasks without a rollback that the operator has chosen not to run again.
+    /// The tasks that the operator has chosen not to run again.
     package let kept: [TaskID]
     /// The arguments of `--rerun` and `--accept` that settle every decision in its way.
     package let rerun: [String]
@@ -13,6 +13,8 @@ package struct CorrectionOffer: Sendable {
     package var spared: [StepPath] = []
     /// Those of `spared` whose action is the same as before, and whose checks have held.
     package var unaffected: [StepPath] = []
+    /// All that nobody has named, if a possible backup is among them and the first choice is to keep them.
+    package var sheltered: [StepPath] = []
     /// The tasks whose rollback the operator has chosen to skip.
     package var skipped: [TaskID] = []
     /// The failed actions whose rollback needs a reason, and about which nobody has decided.

@@ -5,7 +5,7 @@ struct Forgetting {
 
   init(_ rewind: Rewind, in state: RunState) {
     let stretch: Stretch = Stretch(from: rewind.places, in: state.index)
-    let named: [TaskState] = rewind.kept.compactMap { state.tasks[$0] }
+    let named: [TaskState] = state.spared(with: rewind.kept).compactMap { state.tasks[$0] }
     let unproven: [TaskID] = named.filter {
       $0.hasFailed && $0.isTouched || state.corrections.unproven.contains($0.id)
     }.map(\.id)

@@ -9,7 +9,7 @@
 package struct Rewind: Codable, Hashable, Sendable {
   /// The starts of its `Stretch`.
   package var places: [Instance]
-  /// Finished tasks without a rollback that are not to run again.
+  /// Finished tasks that are neither undone nor run again: those without a rollback, and possible backups.
   package var kept: [TaskID]
   /// What the run follows afterwards; nil if it keeps its runbook.
   package var adoption: Adoption?

@@ -7,6 +7,8 @@ package struct RewindPlan: Sendable {
   package let repeated: [TaskID]
   /// Changes that have or may have succeeded, and have no rollback. Each needs a decision.
   package let irreversible: [TaskID]
+  /// The scripts that ran before one of those. It may have destroyed what they have saved.
+  package let possibleBackups: [TaskID]
   /// A crossed point of no return that is in the way.
   package let barrier: Instance?
   /// It undoes nothing, and repeats only reads and questions that no change has come after.
@@ -34,6 +36,7 @@ package struct RewindPlan: Sendable {
       index.step(task.id.step)?.reasonForNoRollback != nil && !state.hasOnlyLooked(task)
         && (!task.hasFailed || state.lastAction(of: task.id)?.end?.status == 0)
     }.map(\.id)
+    possibleBackups = state.possibleBackups(among: tasks, before: irreversible)
     barrier = state.barrier().last { point in
       !stretch.starts.allSatisfy { index.follows($0, point) }
     }

@@ -18,7 +18,7 @@ enum RollbackScheduler {
     if continues(.rewind, &pass) { return .active }
     let ids = stretch.tasks(in: pass.state).map(\.id)
     if let progress = prepare(ids, barrier: [], &pass) { return progress }
-    let wanted = Set(ids).subtracting(pass.state.reinstated)
+    let wanted = Set(ids).subtracting(pass.state.reinstated).subtracting(pass.state.sparedByRewind)
     let order = pass.state.undoTurns(pass.state.index.root, Instance(""), where: wanted.contains)
     // The batch in which the rewind ends stays out of service, so all others come first.
     let held = stretch.surroundingChanges(in: pass.state).filter { !$0.batch.isEmpty }

@@ -1,6 +1,6 @@
 import RunbookCore
 
-/// A rewind with the operator's decisions about the steps in its way that have no rollback.
+/// A rewind with the operator's decisions about the steps in its way that have no rollback, or may be their backup.
 struct RewindChoice {
   private(set) var rewind: Rewind
   /// Of the edit, for the run as the rewind leaves it. Nil if nothing was edited.
@@ -26,7 +26,11 @@ struct RewindChoice {
     let earlier = state.corrections.stretch(in: state.index)
     // What the rewind underway keeps stays kept, unless `--rerun` names it now.
     let held = state.corrections.rewind?.kept ?? []
-    let open = plan.irreversible.filter { earlier?.contains($0.instance) != true } + held
+    let target: [TaskName] = wish.target.map { [$0] } ?? []
+    let backups: [TaskID] = plan.possibleBackups.filter { target.meaning([$0], in: state).isEmpty }
+    let open =
+      (backups + plan.irreversible).withoutRepeats.filter { earlier?.contains($0.instance) != true }
+      + held
     // An `--accept` that was meant for keeping the whole run must not turn up in the command that rewinds it.
     let rerun = wish.asksForRewind ? wish.rerun.meaning(open + failures, in: state) : []
     let accepted = wish.asksForRewind ? wish.accepted.meaning(open, in: state) : []
@@ -36,8 +40,12 @@ struct RewindChoice {
         return (!stays.isEmpty || held.contains(id))
           && (rerun.meaning([id], in: state).isEmpty || stays.contains { $0.host != nil })
       }
-    let undecided = open.filter { !kept.contains($0) && rerun.meaning([$0], in: state).isEmpty }
-    (used, isDecided) = (Set(rerun + accepted), undecided.isEmpty)
+    let unsettled = open.filter { !kept.contains($0) && rerun.meaning([$0], in: state).isEmpty }
+    let undecided = unsettled.filter { state.index.step($0.step)?.reasonForNoRollback != nil }
+    // To repeat every step without a rollback is to ask for all of the work again.
+    (used, isDecided) = (
+      Set(rerun + accepted), kept.isEmpty ? undecided.isEmpty : unsettled.isEmpty
+    )
     rewind = Rewind(places: plan.stretch.starts, kept: kept, by: person)
     let rewound: RunState = state.assuming([.rewindStarted(rewind), .rewindEnded])
     if let edit, !edit.difference.isEmpty {
@@ -55,7 +63,7 @@ struct RewindChoice {
     }
     offer = CorrectionOffer.Rewinding(
       plan: plan, kept: kept,
-      rerun: rerun.map(\.description) + undecided.map(\.step).withoutRepeats,
+      rerun: rerun.map(\.description) + unsettled.map(\.step).withoutRepeats,
       accepted: accepted.map(\.description))
     let unnamed = failures.filter { (rerun + wish.skipped).meaning([$0], in: state).isEmpty }
     offer?.failures = unnamed
@@ -85,6 +93,16 @@ struct RewindChoice {
       spared.filter { differs($0) || state.tasks[$0]?.hasFailed == true }.map(\.step))
     let mayKeepAll = mayKeep(open.filter { !kept.contains($0) })
     offer?.mayKeep = mayKeepAll
+    // A corrected step without a rollback that is still to come needs the corrected backup.
+    let isStillToCome: Bool = (edit?.difference.changed ?? []).contains { change in
+      state.index.step(change.step)?.reasonForNoRollback != nil
+        && !plan.irreversible.contains { $0.step == change.step }
+    }
+    if mayKeepAll, !Set(backups).isDisjoint(with: unsettled),
+      !(isStillToCome && backups.contains(where: differs))
+    {
+      offer?.sheltered = unsettled.map(\.step).withoutRepeats
+    }
     guard mayKeepAll || mayKeep(spared) else { return }
     offer?.spared = spared.map(\.step).withoutRepeats
     offer?.unaffected = spared.map(\.step).withoutRepeats.filter { !suspects.contains($0) }

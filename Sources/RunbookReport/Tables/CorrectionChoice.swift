@@ -69,7 +69,14 @@ package struct CorrectionChoice: Sendable {
         maker.rewinding(
           rewinding, sparing: rewinding.unaffected, skipping: failed + stuck, undoing: [])
       ]
-    let rewinds: [CorrectionChoice] = cautious + mixed + [thorough]
+    let sheltering: [CorrectionChoice] =
+      Set(rewinding.sheltered).isSubset(of: spared)
+      ? []
+      : [
+        maker.rewinding(
+          rewinding, sparing: rewinding.sheltered, skipping: failed + stuck, undoing: [])
+      ]
+    let rewinds: [CorrectionChoice] = sheltering + cautious + mixed + [thorough]
     return offer.keeping?.isExact == true ? keeping + rewinds : rewinds + keeping
   }
 
@@ -105,14 +112,10 @@ package struct CorrectionChoice: Sendable {
       }
       .map(\.step)
       let failed: [StepPath] = way.failures.map(\.step)
-      let kept: [TaskID] = way.kept + way.plan.irreversible.filter { spared.contains($0.step) }
-      let afterKept: [Instance] = kept.map(\.instance).withoutRepeats
-      let late: [StepPath] = way.plan.undone.filter { !way.dropped.contains($0) }.map(\.instance)
-        .withoutRepeats
-        .filter { place in
-          state.index.step(place.path)?.isUndoneAtEnd != true
-            && afterKept.contains { state.index.follows($0, place) }
-        }.map(\.path).reversed()
+      let discarded: [StepPath] = way.plan.possibleBackups.filter { !way.kept.contains($0) }.map(
+        \.step
+      )
+      .filter { !spared.contains($0) && !again.contains($0) }
       return CorrectionChoice(
         rewinds: true,
         rerun: way.rerun.filter { !spared.contains($0) } + undone.filter(failed.contains),
@@ -121,9 +124,7 @@ package struct CorrectionChoice: Sendable {
         text: sentence(
           words("rewind", "revenir en arrière"),
           keep(way.kept.map(\.step) + spared),
-          clause(
-            late, "replace what ", " left before that by a new result",
-            "remplacer par un nouveau résultat ce qu'avait laissé ", most: 8),
+          clause(discarded, "discard the result of ", "", "abandonner le résultat de ", most: 8),
           clause(skipped, "leave what ", " may have changed", "laisser les effets éventuels de "),
           clause(
             undone.filter(failed.contains), "run the rollback of the failed ", "",

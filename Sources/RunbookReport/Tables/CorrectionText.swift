@@ -57,9 +57,9 @@ package struct CorrectionText {
       return []
     }
     let (plan, again) = (rewinding.plan, repeated(by: rewinding))
-    let reached: [TaskID] = plan.undone.filter {
-      !state.isLeftBehind($0) && !(rewinding.failures + rewinding.skipped).contains($0)
-    }
+    let kept: [TaskID] = rewinding.kept + again.filter { rewinding.sheltered.contains($0.step) }
+    let left: Set<TaskID> = Set(rewinding.failures + rewinding.skipped + state.spared(with: kept))
+    let reached: [TaskID] = plan.undone.filter { !state.isLeftBehind($0) && !left.contains($0) }
     let undone: [TaskID] = reached.filter { state.tasks[$0]?.isBackupGone != true }
     let lost: [String] = names(reached.filter { state.tasks[$0]?.isBackupGone == true })
       .map { "\($0): \(words(RollbackPreview.lostBackup))" }
@@ -92,11 +92,14 @@ package struct CorrectionText {
       (
         words("repeats", "refait"),
         repeats(
-          again.filter { !rewinding.spared.contains($0.step) && !rewinding.dropped.contains($0) },
+          again.filter {
+            !(rewinding.spared + rewinding.sheltered).contains($0.step)
+              && !rewinding.dropped.contains($0)
+          },
           words),
         false
       ),
-      (words("keeps", "garde"), names(rewinding.kept), false),
+      (words("keeps", "garde"), names(kept), false),
     ]
     return all.filter { !$0.texts.isEmpty }
   }
