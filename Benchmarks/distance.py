@@ -1,4 +1,4 @@
-"""Hosts that are 40 ms away, behind `relay.py`: a directory, several files, and many steps."""
+"""Hosts that are 40 ms away, behind `relay.py`: a directory, several files, many steps, a rollout."""
 
 import os
 import subprocess
@@ -19,6 +19,27 @@ def measure(server: Server, user: str, rounds: int) -> list[rows.Row]:
             writes(Site(distant, user, 3, "far-writes"), rounds),
             printing_steps(Site(distant, user, 1, "far-steps"), rounds),
         ]
+
+
+def one_by_one(server: Server, user: str, hosts: int, rounds: int) -> list[rows.Row]:
+    steps = 3
+    with far(server) as distant:
+        site = Site(distant, user, hosts, "serial")
+        site.write_body("steps", f"rolling all by 1 {{\n{site.counted_steps(steps)}}}\n")
+        play: dict[str, object] = {"serial": 1, "tasks": [{"shell": site.count}] * steps}
+
+        def counted(contestant: Callable[[], Taken]) -> float:
+            with site.counting(steps * hosts):
+                return contestant().seconds
+
+        # Ansible begins, because an early login is not used if its user was made a moment before.
+        theirs, ours = rows.in_turn(
+            rounds,
+            lambda: counted(lambda: job.playbook(site, play)),
+            lambda: counted(lambda: site.reprise("steps")),
+        )
+    work = f"`rolling by 1` with {steps} steps, on {hosts} hosts 40 ms away"
+    return [rows.compared("serial", work, ours, "Ansible's `serial: 1`", theirs, "0.15")]
 
 
 def writes(site: Site, rounds: int) -> rows.Row:

@@ -81,28 +81,35 @@ def measure_through_sudo(server: Server, user: str, hosts: int, rounds: int) -> 
     return [rows.compared("sudo", work, seconds["reprise"], "pyinfra", seconds["pyinfra"], "0.7")]
 
 
-def race(
-    site: Site, owner: str, rounds: int, contestants: dict[str, Callable[[Site], Taken]]
-) -> dict[str, list[float]]:
+def verified(
+    site: Site, owner: str, expected: Callable[[str], str], contestant: Callable[[Site], Taken]
+) -> Taken:
     account = pwd.getpwnam(owner)
+    for host in site.names:
+        directory = site.on_host / host
+        shutil.rmtree(directory, ignore_errors=True)
+        directory.mkdir()
+        (directory / "app.conf").write_text("workers = 4\n")
+        for path in (directory, directory / "app.conf"):
+            os.chown(path, account.pw_uid, account.pw_gid)
+    os.sync()
+    taken = contestant(site)
+    for host in site.names:
+        for name in ("app.conf", "loaded"):
+            path = site.on_host / host / name
+            rows.require(str(path), path.read_text(), expected(host))
+    return taken
 
-    def verified(contestant: Callable[[Site], Taken]) -> Taken:
-        for host in site.names:
-            directory = site.on_host / host
-            shutil.rmtree(directory, ignore_errors=True)
-            directory.mkdir()
-            (directory / "app.conf").write_text("workers = 4\n")
-            for path in (directory, directory / "app.conf"):
-                os.chown(path, account.pw_uid, account.pw_gid)
-        os.sync()
-        taken = contestant(site)
-        for host in site.names:
-            for name in ("app.conf", "loaded"):
-                path = site.on_host / host / name
-                rows.require(str(path), path.read_text(), content(host))
-        return taken
 
-    results = rows.in_turn(rounds, *(partial(verified, one) for one in contestants.values()))
+def race(
+    site: Site,
+    owner: str,
+    rounds: int,
+    contestants: dict[str, Callable[[Site], Taken]],
+    expected: Callable[[str], str] = content,
+) -> dict[str, list[float]]:
+    turns = (partial(verified, site, owner, expected, one) for one in contestants.values())
+    results = rows.in_turn(rounds, *turns)
     print(f"\nthe job on {site.hosts} hosts as {owner}, processor time")
     for name, series in zip(contestants, results):
         in_all = statistics.median(taken.processor_in_all or 0 for taken in series)
@@ -110,13 +117,13 @@ def race(
     return {name: [taken.seconds for taken in series] for name, series in zip(contestants, results)}
 
 
-def reprise(site: Site, as_root: bool = False) -> Taken:
+def reprise(site: Site, as_root: bool = False, source: str = "") -> Taken:
     directory = f"{site.on_host}/$host"
     site.write_body(
         "job",
         f"""step configure on all {{
           {'as "root"' if as_root else ""}
-          write "{directory}/app.conf" {{ content {json.dumps(content("$host"))} }}
+          write "{directory}/app.conf" {{ content {source or json.dumps(content("$host"))} }}
           apply `{reload_command(f'"{directory}"')}`
           check `{check_command(f'"{directory}"')}`
         }}
@@ -134,20 +141,26 @@ def without_safeguards(site: Site) -> Taken:
     return site.reprise("plain")
 
 
-def ansible(site: Site, has_mitogen: bool = False) -> Taken:
-    """With pipelining, a fork for each host, and neither facts nor interpreter discovery."""
+def ansible(site: Site, has_mitogen: bool = False, template: str = "") -> Taken:
     host = "{{ inventory_hostname }}"
     directory = f"{site.on_host}/{host}"
+    module, source = (
+        ("template", {"src": template}) if template else ("copy", {"content": content(host)})
+    )
     play = {
-        "hosts": "all",
-        "gather_facts": False,
         "tasks": [
-            {"copy": {"dest": f"{directory}/app.conf", "content": content(host)}, "notify": "load"},
+            {module: {"dest": f"{directory}/app.conf", **source}, "notify": "load"},
             {"meta": "flush_handlers"},
             {"command": check_command(directory), "changed_when": False},
         ],
         "handlers": [{"name": "load", "shell": reload_command(directory)}],
     }
+    return playbook(site, play, has_mitogen)
+
+
+def playbook(site: Site, play: dict[str, object], has_mitogen: bool = False) -> Taken:
+    """With pipelining, a fork for each host, and neither facts nor interpreter discovery."""
+    play = {"hosts": "all", "gather_facts": False, **play}
     # By default, hosts with one address would share one connection. Mitogen goes by the arguments.
     sockets = {name: site.directory / f"{name}.socket" for name in site.names}
     inventory = {

@@ -28,6 +28,7 @@ import round_trips
 import rows
 import scaling
 import server_work
+import templates
 import throwaway
 import tree
 import upload
@@ -43,6 +44,9 @@ CASES = [
     "busy",
     "job",
     "sudo",
+    "template",
+    "growth",
+    "serial",
     "upload",
     "limited",
     "far",
@@ -103,8 +107,8 @@ def main() -> None:
         parser.error(f"no such case: {' '.join(sorted(unknown))}")
     if options.rounds < 1 or options.hosts < 10:
         parser.error("it takes at least 1 round and 10 hosts")
-    if "job" in cases and not shutil.which("ansible-playbook"):
-        parser.error("`job` needs Ansible: apt-get install ansible-core")
+    if {"job", "template", "serial"} & set(cases) and not shutil.which("ansible-playbook"):
+        parser.error("`job`, `template` and `serial` need Ansible: apt-get install ansible-core")
     if "sudo" in cases and (os.getuid() != 0 or not shutil.which("sudo")):
         parser.error("`sudo` needs root, and sudo: apt-get install sudo")
     if "far" in cases and not shutil.which("rsync"):
@@ -137,6 +141,12 @@ def measure(
         return compare(server, user, title, case, 20, rounds)
     if case == "job":
         return job.measure(server, user, HOSTS, rounds)
+    if case == "template":
+        return templates.against_ansible(server, user, HOSTS, rounds)
+    if case == "growth":
+        return templates.growth(server, user, HOSTS, rounds)
+    if case == "serial":
+        return distance.one_by_one(server, user, HOSTS, rounds)
     if case == "upload":
         return upload.measure(server, user, options.upload_megabytes, rounds)
     if case == "sudo":
