@@ -65,6 +65,7 @@ package struct AdoptionReview: Sendable {
     var binding = binding
     // Keep hosts that already have tasks, even if the edited inventory lacks them.
     let met = Set(state.tasks.keys.compactMap(\.host)).union(state.abandonedHosts.keys)
+      .union(state.tasks.keys.compactMap(\.target.delegate))
       .union(state.pinnedSites.values.compactMap(\.name)).union(state.corrections.formerSites.values.compactMap(\.name))
     binding.hosts += state.binding.hosts.filter { host in
       met.contains(host.name) && binding.host(host.name) == nil
@@ -350,10 +351,11 @@ package struct AdoptionReview: Sendable {
   private mutating func checkOutputs(_ id: TaskID) {
     let index = PlanIndex(adoption.plan)
     // Steps that read a lost host's output fail by themselves.
-    guard let step = index.step(newName(of: id.step)), !Participation(of: id.target, in: state).isLeftBehind else { return }
+    guard let step = index.step(newName(of: id.step)), !Participation(of: id.target.subject, in: state).isLeftBehind else { return }
     for output in step.outputs where output.defaultValue == nil {
       let slot = OutputSlot(
-        step: id.step, name: output.name, host: output.isByHost ? id.host : nil)
+        step: id.step, name: output.name, host: output.isByHost ? id.host : nil,
+        delegate: output.isAgreed == true ? nil : id.target.delegate)
       // A secret output is reloaded from its writer; any other value must be in the journal.
       let isKnown =
         index.secretFlow.contains(step.path, output.name)
@@ -402,10 +404,14 @@ package struct AdoptionReview: Sendable {
   /// A step that has run is followed and undone where it ran.
   private mutating func checkDelegates() {
     let new = RunState(plan: adoption.plan, binding: adoption.binding)
-    guard !new.index.delegates.isEmpty || !state.pinnedSites.isEmpty else { return }
-    for step in Set(state.tasks.values.filter { !$0.attempts.isEmpty }.map(\.id.step)).sorted()
-    where new.index.step(newName(of: step)) != nil && new.delegate(of: newName(of: step)) != state.pinnedSites[step] {
-      problems.append(.redelegated(step))
+    let begun = Dictionary(grouping: state.tasks.values.filter { !$0.attempts.isEmpty }.map(\.id), by: \.step)
+    for (step, ids) in begun.sorted(by: { $0.key < $1.key }) where new.index.step(newName(of: step)) != nil {
+      let delegates = new.delegates(of: newName(of: step))
+      // A task that names its delegate stays there, whatever becomes of the group.
+      let stays =
+        state.pinnedSites[step]?.name.map(delegates.contains)
+        ?? (ids.contains { $0.target.delegate != nil } ? !delegates.isEmpty : new.delegate(of: newName(of: step)) == state.pinnedSites[step])
+      if !stays { problems.append(.redelegated(step)) }
     }
   }
 

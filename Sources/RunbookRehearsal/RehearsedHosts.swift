@@ -95,7 +95,7 @@ final class RehearsedHosts: Sendable {
   func answer(_ call: SimulatedFleet.Call) -> SimulatedFleet.Result {
     // A call without a step is for a lock. It succeeds, since nobody else holds one.
     guard let path = call.values["reprise_step"], let step = steps[path] else { return .init() }
-    let place = TestCase.Place(path, on: call.values["host"], item: call.values["reprise_item"])
+    let place = TestCase.Place(path, on: call.values["host"], item: call.values["reprise_item"], delegate: call.values["reprise_delegate"])
     guard let probe = call.probe else { return act(step, place, call.key) }
     if probe.stage == .output { return .init(output: output(step.outputs[probe.index], place)) }
     let status = status(probe, step, place)
@@ -235,7 +235,13 @@ final class RehearsedHosts: Sendable {
 
 extension TestCase.Place {
   init(_ id: TaskID, in state: RunState) {
-    self.init(id.step, on: id.host, item: state.itemNumber(at: id.instance))
+    let site: Target = state.site(of: id)
+    self.init(id.step, on: id.host, item: state.itemNumber(at: id.instance), delegate: site == id.target ? nil : site.name)
+  }
+
+  /// Each delegate has its own state, just as each item has. A test's answers are for all of them.
+  fileprivate init(_ step: StepPath, on host: String?, item: String?, delegate: String?) {
+    self.init(step, on: host, item: delegate.map { (item ?? "") + "@" + $0 } ?? item)
   }
 }
 

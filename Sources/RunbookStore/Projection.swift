@@ -44,7 +44,7 @@ enum Projection {
       .outputSet, .outputHeld, .outputLost, .outputUnreadable, .taskEnded, .rollbackTaskEnded,
       .doubtRaised, .rechecked, .compared, .rollbackContinued,
       .confirmed, .denied, .doubtSettled, .rollbackSkipped, .taskReopened, .conditionReopened,
-      .rewindStarted, .rewindEnded, .wentBack, .resultsKept, .taskReinstated, .checksRetried,
+      .rewindStarted, .rewindEnded, .wentBack, .resultsKept, .taskReinstated, .checksRetried, .taskLifted, .endingBegan,
       .overridden, .stepsWaived, .originalKept, .filesRead, .waitEnded, .approvalLapsed,
       .answered, .rediscovered, .refreshed, .roundBegun, .questionAsked, .rollbackHalted, .scopeReopened, .noReturnOverridden:
       break

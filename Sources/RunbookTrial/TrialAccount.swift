@@ -52,7 +52,7 @@ struct TrialAccount {
   var advice: @Sendable (Step?) -> String {
     guard options.isThrowaway else {
       return { step in
-        step != nil && step?.group == nil
+        step?.runsOnEngine == true
           ? "fix the step; it has no `on`, so it ran on this machine"
           : "fix the step, or give the test hosts what it needs"
       }
@@ -139,7 +139,7 @@ struct TrialAccount {
       ),
       (
         "this machine's files, for ",
-        changing.filter { !isThrowaway && $0.group == nil }.map(\.path)
+        changing.filter { !isThrowaway && $0.runsOnEngine }.map(\.path)
       ),
       ("ACLs, without getfacl on ", hosts { !$0.contains("getfacl") }),
       ("services, without systemd on ", hosts { !$0.contains("units") }),

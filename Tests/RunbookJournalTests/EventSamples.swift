@@ -18,6 +18,8 @@ enum EventSamples {
     case .wentBack: "wentBack"
     case .resultsKept: "resultsKept"
     case .taskReinstated: "taskReinstated"
+    case .taskLifted: "taskLifted"
+    case .endingBegan: "endingBegan"
     case .checksRetried: "checksRetried"
     case .ownerTook: "ownerTook"
     case .ownerLeft: "ownerLeft"
@@ -281,6 +283,9 @@ enum EventSamples {
         by: "root")),
     .rewindEnded, .ownerLeft(.rewound), .wentBack(repeating: ["room"]), .resultsKept(from: [instance], files: ["/srv/payload"]), .taskReinstated(task),
     .checksRetried(task, by: "root"),
+    .taskLifted(TaskID("drain", on: .delegated("web-1", to: "lb-2"), batch: [1])),
+    .stepStarted(instance, hosts: ["web-1", .delegated("web-1", to: "lb-2")]),
+    .endingBegan(.outcome(.failed)), .endingBegan(.stop(.hostUnreachable(["db-1"]))),
     .locksTaken(["patroni:a", "b"]), .hostLocked(host: "db-1"),
     .hostUnlocked(host: "db-1", problem: nil),
     .hostUnlocked(host: "db-2", problem: "rm: Device or resource busy"),

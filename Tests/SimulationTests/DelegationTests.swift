@@ -93,7 +93,8 @@ struct DelegationTests {
   }
 
   @Test(arguments: [
-    ("step s on db for one { check `c` }", "needs one host, but it has 3"),
+    ("step s for db on one { check `c` }", "`on` must come before `for`"),
+    ("step s for db { reboot }", "`reboot` can't be delegated"),
     ("step s on any one for db { check `c` }", "can't be `on any`"),
     (#"step s on one for db { write "/etc/x" { content "x" } }"#, "`write` can't be delegated"),
     (

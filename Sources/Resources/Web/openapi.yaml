@@ -189,6 +189,7 @@ paths:
                         run: {type: string}
                         step: {type: string}
                         host: {type: string}
+                        delegate: {type: string}
                         batch: {type: array, items: {type: integer}}
                         state: {type: string}
                         attempts: {type: integer}
@@ -224,6 +225,7 @@ paths:
                         kind: {type: string}
                         step: {type: string}
                         host: {type: string}
+                        delegate: {type: string}
                         state: {type: string}
                         exitStatus: {type: integer}
                         note: {type: string}
@@ -616,6 +618,7 @@ components:
                   properties:
                     step: {type: string}
                     host: {type: string}
+                    delegate: {type: string}
                     verdict: {type: string}
               digest: {$ref: "#/components/schemas/Digest"}
               warning: {type: string, description: What the runbook's last run has left half done}

@@ -22,7 +22,7 @@ struct Footprint: Sendable {
       changes.flatMap { [$0.group, $0.delegate].compactMap(\.self) }.withoutRepeats.flatMap(
         state.pool))
     // A local step may act on any of them through an API.
-    let isOpenEnded = changes.contains { $0.group == nil }
+    let isOpenEnded = changes.contains(where: \.runsOnEngine)
     (self.plan, self.binding) = (plan, binding)
     hosts = binding.hosts.filter { isOpenEnded || selected.contains($0.name) }
     self.runbook = binding.command == nil ? runbook : nil

@@ -16,7 +16,7 @@ struct LocalClients: Sendable {
       placed.isEmpty
       ? []
       : state.index.steps.filter { step in
-        step.group == nil
+        step.runsOnEngine
           && (step.rollbackText != nil || state.tasks[TaskID(step.path)]?.hasSucceeded != true)
       }
     let words = Set(local.flatMap(state.plan.wordsOfCode))

@@ -175,6 +175,13 @@ import RunbookSystem
       if answer.isYes, answer.resumes == true {
         try await resume(id, after: state, original: original, by: guest)
       }
+      if !answer.isYes, case let denied = try await store.state(of: id),
+        denied.needsCancelAfterDenial
+      {
+        try await launcher.takeOver(
+          store.summary(of: id), RunDecision.cancel.arguments(for: denied), as: person, for: guest,
+          secrets: HandedSecrets([:], for: denied.plan))
+      }
       return .recorded
     }
   }

@@ -15,8 +15,9 @@ package struct RunSession {
   package let options: DriveOptions
   /// Whether an operator requested the rollback. Ending rolled back is then not a failure.
   package var isRollbackRequested = false
-  /// Whether this session only ends running actions and starts nothing.
+  /// Whether this session only ends running actions, and starts nothing but a `rollback at end or failure`.
   var isCancelling = false
+  var cancelRunsCode: Bool { isCancelling && !opening.state.standingFailSafeChanges.isEmpty }
   package var secrets: SecretVault?
   /// The secrets that were typed. The session that goes on after a rewind starts with them.
   package var prompted: [SecretID: [UInt8]] = [:]
@@ -243,6 +244,10 @@ package struct RunSession {
     let next = isCancelling || isRollbackRequested ? nil : opening.state.corrections.pendingAdoption
     for wanted in isCancelling ? [] : [declared, next?.plan.secrets ?? []] {
       prompted.merge(try SecretPrompt.ask(wanted.filter { prompted[$0.id] == nil })) { $1 }
+    }
+    // A secret that can't be had fails that rollback, but not the cancel.
+    if cancelRunsCode, let typed = try? SecretPrompt.ask(declared.filter { prompted[$0.id] == nil }) {
+      prompted.merge(typed) { $1 }
     }
     if let next {
       let reader = SecretReading(next.plan, next.binding, prompted: prompted, directory: directory)

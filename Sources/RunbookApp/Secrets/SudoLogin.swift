@@ -95,9 +95,13 @@ package enum SudoLogin {
 }
 
 extension RunSession {
-  /// Call after `readSecrets`. A cancel needs the password only to signal actions that run under sudo.
+  /// Call after `readSecrets`. A cancel needs the password only to signal actions that run under sudo, and for a
+  /// `rollback at end or failure`.
   @MainActor package func readSudoPassword(asks: Bool) async throws(SecretProblem) {
-    if isCancelling, SudoLogin.hostsRunningSudo(opening.state).isEmpty { return }
+    if isCancelling, SudoLogin.hostsRunningSudo(opening.state).isEmpty {
+      if cancelRunsCode { try? await SudoLogin.prepare(opening.state, asks: asks, known: secrets) }
+      return
+    }
     try await SudoLogin.prepare(opening.state, asks: asks, known: secrets)
   }
 }

@@ -16,7 +16,14 @@ package struct AdoptedEdit: Sendable {
 
   /// The hosts that some step or `rolling` no longer selects.
   package var removedHosts: Set<String> {
-    groupChanges.reduce(into: []) { $0.formUnion(removed(by: $1)) }
+    groupChanges.reduce(into: removedDelegates) { $0.formUnion(removed(by: $1)) }
+  }
+
+  /// The delegates that have a task which their step would no longer give them.
+  private var removedDelegates: Set<String> {
+    let named: Set<[String]> = Set(
+      before.tasks.keys.compactMap { id in id.target.delegate.map { [id.step, $0] } })
+    return Set(named.filter { !after.delegates(of: renaming($0[0])).contains($0[1]) }.map { $0[1] })
   }
 
   /// The inventory rows of the hosts that this or an earlier edit has removed, by the inventory group that their steps have now.
@@ -128,6 +135,23 @@ package struct AdoptedEdit: Sendable {
   ///
   /// - Parameter state: the state with the new batches.
   func newcomers(to place: Instance, in state: RunState) -> [Target] {
+    let joining: [Target] = state.targets(for: newHosts(at: place, in: state), at: place)
+    guard state.index.delegates[place.path] != nil, !state.isTakenBack(place) else {
+      return joining
+    }
+    let known: [Target] = state.steps[place]?.hosts ?? []
+    // An added delegate serves the hosts that the others have served.
+    let group: GroupID? = state.index.step(place.path)?.group
+    let served: [Target] = known.compactMap(\.name).withoutRepeats.filter {
+      !Participation(of: $0, in: group, state).isGone
+    }
+    .map(Target.host)
+    let present: Set<Target> = Set(known)
+    return (joining + state.targets(for: served, at: place).filter { !present.contains($0) })
+      .withoutRepeats
+  }
+
+  private func newHosts(at place: Instance, in state: RunState) -> [Target] {
     guard let step = state.index.step(place.path), !state.isTakenBack(place) else {
       return []
     }
@@ -217,6 +241,7 @@ package struct AdoptedEdit: Sendable {
       || old.isOnAnyHost == true && after.index.step(path)?.isOnAnyHost != true
       || old.group.map(before.conditions(ofGroup:)) != after.conditions(ofGroup: new)
       || !Set(after.pool(of: new)).isSubset(of: old.group.map(before.pool) ?? [])
+      || !Set(after.delegates(of: path)).isSubset(of: before.delegates(of: old.path))
   }
 
   /// Whether the step had a `where` that may now select other hosts: it is edited, or a column that it reads is.

@@ -19,6 +19,7 @@ struct Reconciliation {
     add(.tasks(.voidAnswer, changed.map { renaming($0.id) }))
     forgetDecisions(for: adoption)
     guard adoption.reconcilesHosts else { return }
+    nameDelegates()
     addHosts()
     add(.tasks(.reopen, edit.outdatedConfirmations(in: state)))
     settleUnfinishedTasks()
@@ -45,6 +46,20 @@ struct Reconciliation {
       !settled.contains($0) && !state.isStillLeftOut($0)
     }
     add(.places(.forget, phases.inFixedOrder))
+  }
+
+  /// A step whose only delegate has yet to run it starts afresh if it has several now, with a task for each pair.
+  private mutating func nameDelegates() {
+    let steps: Set<StepPath> = Set(
+      state.index.delegates.keys.filter {
+        state.pinnedSites[$0] == nil && state.delegates(of: $0).count > 1
+      })
+    if steps.isEmpty { return }
+    let unnamed: [TaskID] = state.tasks {
+      steps.contains($0.id.step) && $0.id.target.delegate == nil && $0.attempts.isEmpty
+    }.map(\.id)
+    add(.places(.forget, Set(unnamed.map(\.instance)).inFixedOrder))
+    add(.tasks(.remove, unnamed))
   }
 
   private mutating func addHosts() {
@@ -88,7 +103,7 @@ struct Reconciliation {
 
   /// A question outlives a host that was left behind, but not a move of its step.
   private func hasLostItsPlace(_ id: TaskID) -> Bool {
-    Participation(of: id.target, in: state).isLeftBehind
+    Participation(of: id.target.subject, in: state).isLeftBehind
       ? edit.moves(id.step) && state.index.step(id.step)?.question != nil
       : Participation(of: id, in: state).isGone || edit.moves(id.step)
   }

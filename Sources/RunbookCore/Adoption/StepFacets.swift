@@ -68,8 +68,9 @@ struct StepFacets {
     func add(_ name: String, _ text: String?) {
       if let text { facets.append(Facet(name, text)) }
     }
-    add("on", step.group.map { (step.isOnAnyHost == true ? "any " : "") + text(of: $0) })
-    add("delegated to", step.delegate.map { text(of: $0) })
+    let delegates: String = step.delegate.map { text(of: $0) + " for " } ?? ""
+    add("on", step.group.map { (step.isOnAnyHost == true ? "any " : delegates) + text(of: $0) })
+    add("delegated to", step.isDelegatedToEngine == true ? "this machine" : step.delegate.map { plan.group($0)?.name ?? $0 })
     add("where", step.condition.map(\.text))
     if batched == nil { facets += loops(around: step) }
     add("when", step.when.map(\.text))
@@ -91,7 +92,7 @@ struct StepFacets {
     case .code(let code, _): add("rollback", code.text)
     }
     for check in step.rollbackChecks { add("rollback check", text(of: check)) }
-    if step.isUndoneAtEnd ?? false { add("rollback", "at end") }
+    if step.isUndoneAtEnd ?? false { add("rollback", step.isUndoneOnFailure == true ? "at end or failure" : "at end") }
     if step.isUndoneAnytime == true { add("rollback", "anytime") }
     add("parents", step.parentsMode)
     add("source mode", step.sourceMode.map { "0" + String($0, radix: 8) })

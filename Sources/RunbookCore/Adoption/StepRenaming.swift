@@ -14,6 +14,8 @@ package struct StepRenaming: Sendable {
   }
 
   func callAsFunction(_ slot: OutputSlot) -> OutputSlot {
-    OutputSlot(step: self(slot.step), name: slot.name, host: slot.host, batch: slot.batch)
+    OutputSlot(
+      step: self(slot.step), name: slot.name, host: slot.host, delegate: slot.delegate,
+      batch: slot.batch)
   }
 }

@@ -12,7 +12,7 @@ extension RunState {
         return "--limit leaves out \(member.path), which undoes it"
       }
       let all = armedTasks(of: member.path, in: batch)
-      let own = all.filter { $0.target == id.target }
+      let own = all.filter { $0.host == id.host }
       if own.isEmpty, haveOneRole(step, member, for: id), hasJoinedLater(id, than: all, of: member)
       {
         return "\(member.path), which undoes it, has an earlier choice of hosts"
@@ -63,7 +63,7 @@ extension RunState {
     }
     // A `when` may have left out this host's batch. Then only a former member proves that the group has changed.
     let present = Set(names(in: group, at: nil).map(Target.host))
-    if !armed.allSatisfy({ present.contains($0.target) }) { return true }
+    if !armed.allSatisfy({ present.contains($0.target.subject) }) { return true }
     let outer = member.rollbackBlock.flatMap(index.node(named:)).map(index.batchDepth) ?? 0
     return !loops(around: place).enumerated().dropFirst(outer).contains { depth, node in
       let batches = iterations[Instance(node.name, batch: Array(place.batch.prefix(depth)))] ?? []

@@ -34,7 +34,7 @@ struct ChangeRecorder {
     record.values = columns.mapValues(Value.string)
     for name in names {
       record.values[name] = seen.evaluate(
-        .name(name), environment: step.environment, at: id.instance, on: id.host, columns)
+        .name(name), environment: step.environment, at: id.instance, on: id.host, columns, for: id)
     }
     return record
   }

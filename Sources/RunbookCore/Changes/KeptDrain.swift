@@ -12,7 +12,9 @@ extension RunState {
   /// The hosts for which a temporary change was made elsewhere: its batch or, outside a `rolling`, each group that its
   /// rollback names. Empty for any other task.
   private func groupsDrained(by id: TaskID) -> [[String]] {
-    guard index.part(of: id.step, { $0.isUndoneAtEnd }) == true, let step = index.step(id.step)
+    guard index.part(of: id.step, { $0.isUndoneAtEnd }) == true,
+      !index.undoneOnFailure.contains(id.step),
+      let step = index.step(id.step)
     else { return [] }
     let groups: [[String]] =
       batchHosts(of: id).map { [$0] }
@@ -50,7 +52,8 @@ extension RunState {
         && (task.hasFailed || mayHaveChangedHost(task) && !task.isUndoneWell)
         && index.step(task.id.step)?.isUndoneAtEnd != true
     }
-    let found: [String] = owedAtEnd.flatMap { drain -> [String] in
+    let found: [String] = owedAtEnd.filter { !index.undoneOnFailure.contains($0.step) }.flatMap {
+      drain -> [String] in
       let drained: [String] = [drain.host].compactMap(\.self) + groupsDrained(by: drain).joined()
       return work.filter { index.isMade($0.id.instance, inside: drain.instance) }
         .flatMap { served(by: $0.id) }.filter(drained.contains)

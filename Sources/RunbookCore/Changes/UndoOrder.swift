@@ -35,12 +35,13 @@ struct UndoOrder {
     let first = min(history.standsSince, history.earlierEnds.min() ?? .max)
     latest[id.instance, default: []].append(
       .init(
-        instance: id.instance, targets: [id.target, site], turns: turns(.max),
+        instance: id.instance, targets: [id.target.subject, site], turns: turns(.max),
         standsSince: history.standsSince, end: history.end, first: first, last: history.end,
         isDue: history.isDue))
     earlier += history.earlierEnds.map { end in
       .init(
-        instance: id.instance, targets: [id.target, site], turns: turns(end), standsSince: end,
+        instance: id.instance, targets: [id.target.subject, site], turns: turns(end),
+        standsSince: end,
         end: end,
         first: first,
         last: history.end, isDue: history.isDue)
@@ -103,11 +104,11 @@ struct UndoOrder {
     var reversed: [[UndoTurn]] = []
     var positions: [Instance: Int] = [:]
     for turns in order.reversed() {
-      let (place, targets) = (turns[0].task.instance, Set(turns.map(\.task.target)))
+      let (place, targets) = (turns[0].task.instance, Set(turns.map(\.task.target.subject)))
       if turns[0].end == .max, let older = positions[place],
         reversed[(older + 1)...].reversed().allSatisfy({
           index.follows($0[0].task.instance, place)
-            && targets.isDisjoint(with: $0.map(\.task.target))
+            && targets.isDisjoint(with: $0.map(\.task.target.subject))
         })
       {
         reversed[older] += turns

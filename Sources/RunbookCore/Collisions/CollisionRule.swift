@@ -116,7 +116,7 @@ extension RunState {
     if cancelledBy != nil { return [] }
     var targets: Set<Target> = []
     if rollbacks[Instance("")] != nil, !isRollbackHalted {
-      targets = Set(tasks(where: mayHaveChangedHost).map(\.id.target))
+      targets = Set(tasks(where: mayHaveChangedHost).map(\.id.target.subject))
     } else {
       let omitted = Set(binding.omitted ?? [])
       let changes: [Step] = index.steps.filter {

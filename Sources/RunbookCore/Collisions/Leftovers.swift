@@ -43,9 +43,12 @@ package struct Leftovers: Sendable {
     let undone: [StepPath: [TaskState]] = Dictionary(
       grouping: later.filter(\.isUndoneWell), by: \.id.step)
     temporaryChanges.removeAll { [run] id in
-      guard let tasks = undone[id.step], hosts(of: tasks).contains(id.target, of: run) else {
-        return false
+      // A drain is over only on the delegates on which that run has ended it.
+      let tasks: [TaskState] = (undone[id.step] ?? []).filter {
+        id.target.delegate == nil && $0.id.target.delegate == nil
+          || HostSet([success.site(of: $0.id)], of: success).contains(run.site(of: id), of: run)
       }
+      guard !tasks.isEmpty, hosts(of: tasks).contains(id.target, of: run) else { return false }
       // A drain on a load balancer is for the hosts of its batch.
       let batches: [String] = tasks.flatMap {
         success.batchHosts(of: $0.id) ?? success.binding.hosts.map(\.name)

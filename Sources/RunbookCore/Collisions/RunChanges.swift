@@ -23,7 +23,7 @@ package struct RunChanges {
       if let host = task.id.host { hosts.insert(host) } else { hasLocalChanges = true }
       guard let step = state.index.step(task.id.step), step.isApply != true else { continue }
       guard step.changesFiles else {
-        commanded.insert(task.id.target)
+        commanded.insert(task.id.target.subject)
         continue
       }
       addFiles(of: task.id, step, in: state, isAhead: false)

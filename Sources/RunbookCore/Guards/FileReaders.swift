@@ -79,7 +79,7 @@ struct FileReaders {
 
 extension Step {
   var mayCheckFiles: Bool {
-    isReadOnlyGuard && group == nil && outputs.isEmpty && !codes.isEmpty
+    isReadOnlyGuard && runsOnEngine && outputs.isEmpty && !codes.isEmpty
   }
 }
 

@@ -120,7 +120,7 @@ struct NamedApprovals {
       else { return false }
       let hasSay: Bool = step.changesHost || !step.outputs.isEmpty || deciders.contains(step.path)
       let hasReadFiles: Bool =
-        step.group == nil && !task.attempts.isEmpty && task.editsAtStart < fileEdits
+        step.runsOnEngine && !task.attempts.isEmpty && task.editsAtStart < fileEdits
       return hasSay && (state.corrections.outdatedTasks.contains(task.id) || hasReadFiles)
         || isSkipKept && task.attemptsBeforeRerun > 0 && deciders.contains(step.path)
     }

@@ -85,7 +85,7 @@ extension RunState {
     let isUnread = owner.filesRead == .never
     if isUnread, !proposedFiles.isEmpty, index.step(id.step)?.changesHost == true { return true }
     // A local step may check a file, or look at it to decide whether a named approver is asked.
-    guard id.target == .local, owner.filesRead != .sinceLastAttempt,
+    guard site(of: id) == .local, owner.filesRead != .sinceLastAttempt,
       index.namedQuestions.contains(where: guardsUpload)
         || index.node(of: id.step).map(guardsUpload) == true
           && index.step(id.step)?.mayCheckFiles == true

@@ -117,13 +117,13 @@ extension RunState {
   /// Whether the task's action may write files on the engine's machine.
   func actsOnThisMachine(_ id: TaskID) -> Bool {
     guard let step = index.step(id.step), step.changesHost else { return false }
-    return step.group == nil || step.action?.localPath != nil && step.action?.transfer == nil
+    return step.runsOnEngine || step.action?.localPath != nil && step.action?.transfer == nil
   }
 
   /// Whether the task may name, write or measure files for the condition of a named question. Until an approver has seen
   /// them, they count as this task has left them.
   func measuresFiles(_ id: TaskID) -> Bool {
-    guard id.target == .local, !isPreviewed, !index.namedQuestions.isEmpty,
+    guard site(of: id) == .local, !isPreviewed, !index.namedQuestions.isEmpty,
       let step = index.step(id.step), !step.changesHost, !step.outputs.isEmpty,
       index.namedQuestions.contains(where: {
         guardsUpload($0) && index.follows(Instance(index[$0].name, batch: id.batch), id.instance)

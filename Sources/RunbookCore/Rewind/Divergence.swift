@@ -96,7 +96,8 @@ package struct Divergence: Sendable {
   /// Whether the `rollback at end` of a temporary change has run, and so has become part of the run's result.
   private func hasEnded(_ place: Instance) -> Bool {
     (before.steps[place]?.hosts ?? []).contains {
-      before.tasks[TaskID(place.path, on: $0, batch: place.batch)]?.isUndoneWell == true
+      let id = TaskID(place.path, on: $0, batch: place.batch)
+      return before.tasks[id]?.isUndoneWell == true && !before.lifted.contains(id)
     }
   }
 
@@ -104,6 +105,7 @@ package struct Divergence: Sendable {
     edit.keeps(path, inOneIteration: true) { step in
       if step.pointOfNoReturn == nil, !withRollback { step.rollback = .notNeeded }
       (step.builtInRollbackChecks, step.outputsInRollback, step.undoneBy) = (nil, nil, nil)
+      step.isUndoneOnFailure = nil
       (step.retry, step.timeout, step.keepsNothing) = (nil, nil, nil)
       (step.rerunIfInterrupted, step.isUndoneAnytime, step.onFailure) = (false, nil, .stop)
     }
@@ -148,7 +150,7 @@ package struct Divergence: Sendable {
   }
 
   private func readsOtherColumn(_ step: Step, on host: String, at place: Instance) -> Bool {
-    guard before.tasks.contains(TaskID(step.path, host: host, batch: place.batch)) else {
+    guard !before.tasks(of: place, for: host).isEmpty else {
       return false
     }
     let reads = StepReads(step, before.plan.environments[step.environment])

@@ -62,7 +62,8 @@ package struct MixedRollback: Hashable, Sendable {
     let iterations = Dictionary(zip(loops(id.step), id.batch)) { $1 }
     return earlier.reversed().compactMap { step in
       let place = Instance(step.path, batch: loops(step.path).map { iterations[$0] ?? 1 })
-      let targets = [id.target] + (state.steps[place]?.hosts.prefix(1) ?? [])
+      let own = id.host.map { state.tasks(of: place, for: $0).map(\.target) } ?? []
+      let targets = [id.target] + own + (state.steps[place]?.hosts.prefix(1) ?? [])
       let tasks = targets.compactMap { state.tasks[TaskID(step.path, on: $0, batch: place.batch)] }
       guard let task = tasks.first, task.hasSucceeded, task.isTouched, !task.isUndoneWell,
         state.index.follows(id.instance, place)
@@ -128,7 +129,7 @@ private struct Use {
     let isSameEverywhere = meaning?.pieces.allSatisfy { piece in
       if case .output(let output) = piece { !output.isByHost } else { true }
     }
-    guard isSameEverywhere == true || id.target == other.id.target else { return false }
+    guard isSameEverywhere == true || id.host == other.id.host else { return false }
     let aliases =
       meaning == nil ? [name] : other.table.meanings.filter { $0.value == meaning }.map(\.key)
     return aliases.contains { alias in

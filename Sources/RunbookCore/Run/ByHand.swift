@@ -6,7 +6,7 @@ package enum ByHand {
     let reinstated = state.reinstated.filter { state.tasks[$0]?.hasFailed == true }
     return (state.reopenable + reinstated.sorted { $0.description < $1.description }).filter { id in
       guard let step = state.index.step(id.step), step.changesHost, !step.changesFiles,
-        state.tasks[id]?.isTouched == true,
+        state.tasks[id]?.isTouched == true, state.tasks[id]?.isUndoneWell == false,
         !state.awaitsOperator(id), !Participation(of: id, in: state).isGone
       else { return false }
       return hasActed(id, in: state) || step.outputs.allSatisfy { $0.source != nil }

@@ -13,6 +13,8 @@ package enum Event: Hashable, Sendable {
   case ownerLeft(StopReason)
   /// - Parameter without: the hosts that the run has left behind.
   case runEnded(RunOutcome, without: [String] = [])
+  /// Nothing more goes forward. The run undoes its changes with `or failure`, and then ends or stops.
+  indirect case endingBegan(RunEnding)
   /// The run, which had reached a final outcome, was copied to another state. Only that copy may roll it back.
   case runCopied(to: String)
   /// A clean-up has removed backups that these tasks' rollbacks need. It repeats the `without` of `runEnded`, because a
@@ -117,6 +119,8 @@ package enum Event: Hashable, Sendable {
   case rollbackContinued(TaskID, undone: [AttemptKey])
   /// A rollback makes a temporary change again, to undo others inside it. See `Reinstatement`.
   case taskReinstated(TaskID)
+  /// A change with `or failure` is undone although its block has work left. See `Lifting`.
+  case taskLifted(TaskID)
   /// A failed task has its checks asked again, without its action; likewise for a rollback.
   ///
   /// - Parameter by: who says that the action is done; nil if it has exited with 0, or was accepted earlier.

@@ -21,7 +21,7 @@ package struct HostLeftBehind: Hashable, Sendable {
     for task in state.tasks.values {
       guard state.involves(task.id, name) else {
         if task.outcome == .abandoned, !task.isTouched,
-          !Participation(of: task.id.target, in: state).isLeftBehind,
+          !Participation(of: task.id.target.subject, in: state).isLeftBehind,
           state.batchHosts(of: task.id)?.contains(name) == true
         {
           notRun.append(task.id)

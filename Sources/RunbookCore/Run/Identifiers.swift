@@ -50,8 +50,8 @@ package struct TaskID: Codable, Hashable, Sendable, CustomStringConvertible {
 
   package var instance: Instance { Instance(step, batch: batch) }
 
-  /// As people name it in commands: `STEP@HOST`.
-  package var name: String { step + (host.map { "@" + $0 } ?? "") }
+  /// As people name it in commands: `STEP@HOST`, or `STEP@HOST@DELEGATE` for one of several delegates.
+  package var name: String { step + (target.label.map { "@" + $0 } ?? "") }
 
   package var description: String {
     name + (batch.isEmpty ? "" : "#" + batch.map(String.init).joined(separator: "."))

@@ -21,6 +21,7 @@ extension RunState {
       "no phase is both entered and skipped": enteredScopes.isDisjoint(with: leftOutScopes),
       "only a task that the run has is made again for a rollback": reinstated.allSatisfy(
         tasks.contains),
+      "only a task that the run has is lifted": lifted.allSatisfy(tasks.contains),
       "a run that has succeeded has no rewind": outcome != .succeeded
         || corrections.rewind == nil && corrections.pendingAdoption == nil,
       "a run that has succeeded awaits no attempt": outcome != .succeeded

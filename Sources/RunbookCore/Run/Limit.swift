@@ -29,13 +29,13 @@ extension RunState {
     var waiting: Set<Target> = []
     var begun: [StepPath: Set<Target>] = [:]
     for task in tasks.values {
-      begun[task.id.step, default: []].insert(task.id.target)
+      begun[task.id.step, default: []].insert(task.id.target.subject)
       var isOver = task.outcome != nil
       if isUndoing {
         isOver = !task.isTouched
         if case .ended = task.undo { isOver = true }
       }
-      if !isOver { waiting.insert(task.id.target) }
+      if !isOver { waiting.insert(task.id.target.subject) }
     }
     // Add steps without tasks so far. A started step outside `rolling` already has a task for each host.
     for step in index.steps where !isUndoing && steps[Instance(step.path)] == nil {

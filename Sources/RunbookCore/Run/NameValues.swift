@@ -33,6 +33,11 @@ extension RunState {
     }
   }
 
+  /// For the task's host and, if its step has several, for its delegate.
+  package func evaluate(_ expression: Expression, environment: Int, for id: TaskID) -> Value? {
+    evaluate(expression, environment: environment, at: id.instance, on: id.host, hostVariables(of: id.host), for: id)
+  }
+
   /// - Parameter host: whose columns and own outputs the expression reads.
   package func evaluate(
     _ expression: Expression, environment: Int, at place: Instance, on host: String? = nil
@@ -42,7 +47,7 @@ extension RunState {
 
   func evaluate(
     _ expression: Expression, environment: Int, at place: Instance, on host: String?,
-    _ variables: [String: String]
+    _ variables: [String: String], for reader: TaskID? = nil
   ) -> Value? {
     expression.evaluate { reference in
       switch reference {
@@ -50,7 +55,7 @@ extension RunState {
         if let recorded = undoing?[name] { return recorded }
         if let text = variables[name] { return .string(text) }
         if host != nil, let output = outputReference(name, environment: environment) {
-          return value(of: output, host: host, at: place)
+          return value(of: output, host: host, at: place, for: reader)
         }
         return value(of: name, environment: environment, at: place)
       case .column(let column):
@@ -94,7 +99,7 @@ extension RunState {
         default: break
         }
         if let reference = outputReference(name, environment: environment),
-          let value = value(of: reference, host: id.host, at: id.instance)
+          let value = value(of: reference, host: id.host, at: id.instance, for: id)
         {
           return value.environmentText
         }
@@ -202,10 +207,10 @@ extension RunState {
   }
 
   package func value(
-    of reference: OutputReference, host: String?, at place: Instance?
+    of reference: OutputReference, host: String?, at place: Instance?, for reader: TaskID? = nil
   ) -> Value? {
     if omission(of: reference) != nil { return nil }
-    return value(in: slots(of: reference, host: host, at: place), default: reference.defaultValue)
+    return value(in: slots(of: reference, host: host, at: place, for: reader), default: reference.defaultValue)
   }
 
   private func value(in slots: [OutputSlot], default fallback: Value?) -> Value? {
@@ -219,16 +224,17 @@ extension RunState {
   /// The slots to search for an output's value, last writer first: the last alternative with a value is the
   /// one that succeeded. If reader and writer share a `rolling` block, the slot is that of their batch.
   func slots(
-    of reference: OutputReference, host: String?, at place: Instance?
+    of reference: OutputReference, host: String?, at place: Instance?, for reader: TaskID? = nil
   ) -> [OutputSlot] {
     let blocks = place.map(loops) ?? []
-    return reference.writers.reversed().map { writer in
+    return reference.writers.reversed().flatMap { writer in
       let node = index.node(of: writer)
       let shared = blocks.count { block in node.map { index.contains(block.id, $0) } ?? false }
       let batch = Array(place?.batch.prefix(shared) ?? [])
-      return OutputSlot(
+      let slot = OutputSlot(
         step: writer, name: reference.name, host: reference.isByHost ? host : nil,
         batch: reference.isByHost ? itemBatch(of: Instance(writer, batch: batch)) : batch)
+      return slots(amongDelegates: slot, for: reader)
     }
   }
 
@@ -254,7 +260,7 @@ extension RunState {
         values[name] = text(of: group, at: id.instance, \.name)
         values[name + "_addresses"] = text(of: group, at: id.instance, \.address)
       case .output(let reference):
-        values[name] = value(of: reference, host: id.host, at: id.instance)?.environmentText
+        values[name] = value(of: reference, host: id.host, at: id.instance, for: id)?.environmentText
         if reference.isByHost {
           values[name + "_by_host"] = valuesByHost(of: reference, at: id.instance)
         }
@@ -270,6 +276,7 @@ extension RunState {
     values["reprise_started_by"] = description?.operator
     values["reprise_environment"] = description.map { $0.environment ?? "" }
     values["reprise_step"] = id.step
+    if case let site = site(of: id), site != id.target { values["reprise_delegate"] = site.name }
     values["reprise_item"] = itemNumber(at: id.instance)
     values["reprise_attempt"] = String(attempt)
     return values
@@ -280,8 +287,10 @@ extension RunState {
     guard gap(inListOf: reference, at: place) == nil, omission(of: reference) == nil else { return nil }
     var lines: [String] = []
     var slots = slots(of: reference, host: nil, at: place)
+    let isDelegated = reference.writers.contains { index.delegates[$0] != nil }
     for host in binding.hosts {
       for position in slots.indices where reference.isByHost { slots[position].host = host.name }
+      if isDelegated { slots = self.slots(of: reference, host: host.name, at: place) }
       // A default would speak for a host that was never asked.
       let fallback = abandonedHosts[host.name] == nil ? reference.defaultValue : nil
       guard let value = value(in: slots, default: fallback) else { continue }

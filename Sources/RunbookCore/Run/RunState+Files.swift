@@ -68,7 +68,7 @@ extension RunState {
       let isOwn =
         loop.loop?.items != nil
         || steps.contains {
-          $0.group == nil && $0.changesHost
+          $0.runsOnEngine && $0.changesHost
             || $0.action?.localPath != nil && $0.action?.transfer == nil
         }
       return isOwn ? number : 0

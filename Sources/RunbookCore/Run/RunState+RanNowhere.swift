@@ -12,7 +12,7 @@ extension RunState {
     // After an adoption has removed its only host, the step starts afresh and selects none.
     let hosts =
       known.isLeftOut
-      ? formerMembers.map(Target.host).filter {
+      ? targets(for: formerMembers.map(Target.host), at: step).filter {
         tasks.contains(TaskID(step.path, on: $0, batch: step.batch))
       } : known.hosts
     let own: [TaskState?] = hosts.map { tasks[TaskID(step.path, on: $0, batch: step.batch)] }
@@ -113,10 +113,15 @@ extension RunState {
     return index.steps.filter { step in
       // A local step in a `rolling` runs for the hosts of its batch.
       guard let group = Narrowing(self).groups(of: step.path).first,
-        step.delegate != nil || !done.contains(step.path),
+        step.isDelegated || !done.contains(step.path),
         lastingSelector(of: group) == nil
       else { return false }
-      if delegate(of: step.path)?.name.map(hosts.contains) == true { return true }
+      let delegates = delegates(of: step.path)
+      if delegates.contains(where: hosts.contains),
+        delegates.allSatisfy({ hosts.contains($0) || abandonedHosts[$0] != nil })
+      {
+        return true
+      }
       let started = step.isOnAnyHost == true ? nil : steps[Instance(step.path)]
       let all = started?.hosts.compactMap(\.name) ?? members(of: group, at: nil)
       return all.contains(where: hosts.contains)

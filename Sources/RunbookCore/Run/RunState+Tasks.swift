@@ -166,7 +166,8 @@ extension RunState {
   /// or `first of`, only those that were cancelled, or that have held the rollback back.
   package var reopenable: [TaskID] {
     tasks.values.filter { task in
-      guard task.hasFailed, case .none = task.undo, !isUndone(task.id),
+      guard task.hasFailed, task.undo == .none || task.isUndoneWell && lifted.contains(task.id),
+        !isUndone(task.id),
         !reinstated.contains(task.id),
         index.step(task.id.step) != nil
       else { return false }

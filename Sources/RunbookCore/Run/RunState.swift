@@ -127,7 +127,7 @@ package struct RunState: Sendable {
       }
       adjust(adjustments, at: time)
       let site = site(of: id)
-      if site != id.target { parts.hostLedger.pin(site, of: id.step) }
+      if site != id.target, id.target.delegate == nil { parts.hostLedger.pin(site, of: id.step) }
       if !proposedFiles.isEmpty, actsOnThisMachine(id), index.step(id.step)?.action?.transfer == nil {
         parts.proposalLedger.noteLocalAction()
       }
@@ -237,12 +237,13 @@ package struct RunState: Sendable {
       adjust(adjustments, at: time)
       // Steps that the correction opens before them may set outputs that they have read.
       pin(ChangeRecorder.unpinned(in: self) { index.step($0.step)?.keepsRecords == true && corrections.outdatedTasks.contains($0) })
+    case .taskLifted(let id): parts.taskLedger.lift(id)
     case .taskReinstated(let id): parts.taskLedger.reinstate(id)
     case .checksRetried(let id, _):
       let outputs = index.step(id.step)?.outputs.filter { $0.source != nil }.map(\.name) ?? []
       let action = standingAction(of: id)?.id
       parts.taskLedger.update(id) { $0.retryChecks(of: action, rereading: outputs, at: time) }
-    case .noReturnOverridden, .runCopied, .originalKept: break
+    case .noReturnOverridden, .endingBegan, .runCopied, .originalKept: break
     case .doubtSettled(let id, let decision, let by):
       retireAttempts(of: id)
       if decision == .accept, tasks[id]?.isBeingUndone == true {
@@ -337,6 +338,7 @@ package struct RunState: Sendable {
       parts.taskLedger.reopenFailures(excluded: excludedTasks)
       parts.scopeLedger.reopenFailures()
     }
+    if case .stop? = ending { parts.taskLedger.reopenLifts() }
     let running = parts.taskLedger.takeOver(in: index, attempts, at: now)
     parts.attemptLedger.followAgain(running)
     askAgain()
@@ -516,6 +518,8 @@ package struct RunState: Sendable {
       }
     }
     for (id, task) in tasks where involves(id, host) {
+      // Its rollback goes on where the change was made.
+      if index.undoneOnFailure.contains(id.step), !isLeftBehind(id) { continue }
       for key in task.attempts where inFlight.contains(key) {
         parts.attemptLedger.abandon(key, .unreachable)
       }
@@ -635,6 +639,7 @@ extension RunState {
   package var workPeriods: [ClosedRange<Timestamp>] { storage.parts.timeline.workPeriods }
 
   package var outcome: RunOutcome? { storage.parts.lifecycle.outcome }
+  package var ending: RunEnding? { storage.parts.lifecycle.ending }
   package var hadEnded: Bool { storage.parts.lifecycle.hadEnded }
   package var cancelledBy: String? { storage.parts.lifecycle.cancelledBy }
   package var closedBy: String? { storage.parts.lifecycle.closedBy }
@@ -688,6 +693,7 @@ extension RunState {
   var openWork: Dictionary<OpenWork, Int>.Keys { storage.parts.taskLedger.openWork.keys }
   func tasks(inBatch batch: [Int]) -> [TaskID] { storage.parts.taskLedger.tasks(inBatch: batch) }
   package var doubts: [(task: TaskID, doubt: Doubt)] { storage.parts.taskLedger.doubts }
+  package var lifted: Set<TaskID> { storage.parts.taskLedger.lifted }
   package var reinstated: Set<TaskID> { storage.parts.taskLedger.reinstated }
   package var previouslyExcluded: Set<TaskID> { storage.parts.taskLedger.previouslyExcluded }
 

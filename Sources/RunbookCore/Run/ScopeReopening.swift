@@ -50,10 +50,14 @@ struct ScopeReopening {
       guard let known = state.steps[place], let step = state.index.step(place.path),
         let group = step.group, step.isOnAnyHost != true, state.selectors(of: group).isEmpty
       else { return [] }
-      return state.members(of: group, at: place).filter { host in
-        !known.hosts.contains(.host(host)) && state.selects(host, for: place) != false
+      let hosts: [String] = state.members(of: group, at: place).filter { host in
+        state.selects(host, for: place) != false
           && !Participation(of: host, in: group, state).isGone
-      }.map { TaskID(place.path, host: $0, batch: place.batch) }
+      }
+      return state.targets(for: hosts.map(Target.host), at: place).filter {
+        !known.hosts.contains($0)
+      }
+      .map { TaskID(place.path, on: $0, batch: place.batch) }
     }
     return .tasks(.join, joining)
   }

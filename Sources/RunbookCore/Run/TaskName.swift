@@ -1,4 +1,4 @@
-/// `STEP[@HOST][#BATCH]` as an operator writes it: the step's name or its path.
+/// `STEP[@HOST[@DELEGATE]][#BATCH]` as an operator writes it: the step's name or its path.
 package struct TaskName: Hashable, Sendable, CustomStringConvertible {
   package var step: String
   package var host: String?
@@ -22,7 +22,7 @@ package struct TaskName: Hashable, Sendable, CustomStringConvertible {
 
   package func fits(_ id: TaskID) -> Bool {
     guard id.step == step || id.step.hasSuffix("/" + step) else { return false }
-    if let host, id.host != host { return false }
+    if let host, id.host != host, id.target.label != host { return false }
     if let batch, id.batch != batch { return false }
     return true
   }

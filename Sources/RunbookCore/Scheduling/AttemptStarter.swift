@@ -8,6 +8,7 @@ enum AttemptStarter {
     let site = pass.state.site(of: id)
     if purpose == .forward, site != id.target, awaitsDispensableHost(id, &pass) { return .active }
     guard pass.isUp(site) else { return withoutConnection(id, purpose, &pass) }
+    if site == .local, pass.isCrowded(id) { return .active }
     if RebootRule.raisesDoubt(id, purpose, &pass) { return .active }
     // Rollbacks may start on a nearly full disk, since they may free it. That is safe: the host starts no
     // action unless it can write the claim.
@@ -49,9 +50,9 @@ enum AttemptStarter {
   /// A delegated action would keep the run from leaving its own host behind, so that is tried first.
   private static func awaitsDispensableHost(_ id: TaskID, _ pass: inout SchedulingPass) -> Bool {
     guard let host = id.host, let step = pass.state.index.step(id.step), step.changesHost,
-      step.group.map(pass.state.isDispensable(group:)) == true, !pass.isUp(id.target)
+      step.group.map(pass.state.isDispensable(group:)) == true, !pass.isUp(id.target.subject)
     else { return false }
-    return !Participation(of: id.target, in: pass.state).isGivenUp
+    return !Participation(of: id.target.subject, in: pass.state).isGivenUp
       || DispensableHosts(pass.state).undecided.contains(host)
   }
 

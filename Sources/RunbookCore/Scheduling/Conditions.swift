@@ -72,8 +72,7 @@ extension RunState {
 
   package func isFalse(_ check: Check, _ id: TaskID, _ step: Step) -> Bool {
     guard case .expression(let expression) = check.subject else { return false }
-    let value = evaluate(
-      expression, environment: step.environment, at: id.instance, on: id.host)
+    let value = evaluate(expression, environment: step.environment, for: id)
     return value != .bool(!check.isNegated)
   }
 

@@ -46,9 +46,11 @@ extension RunState {
   /// Whether a later action has started anywhere but on the hosts that have their own result of this step.
   private func isActedOn(_ look: Instance) -> Bool {
     guard let node = index.node(of: look.path) else { return false }
-    let own = Set(steps[look]?.hosts ?? []).subtracting([.local])
+    let own = Set(steps[look]?.hosts.map(\.subject) ?? []).subtracting([.local])
     return tasks(inBatch: look.batch).contains { id in
-      guard !own.contains(id.target), let later = index.node(of: id.step) else { return false }
+      guard !own.contains(id.target.subject), let later = index.node(of: id.step) else {
+        return false
+      }
       return later > node && index[later].acts && tasks[id]?.attempts.isEmpty == false
     }
   }

@@ -75,7 +75,7 @@ extension RunState {
       let instance = Instance(index[child].name, batch: block.batch)
       switch index[child].kind {
       case .step:
-        let hosts = host.map { [Target.host($0)] } ?? steps[instance]?.hosts ?? []
+        let hosts = host.map { tasks(of: instance, for: $0).map(\.target) } ?? steps[instance]?.hosts ?? []
         return hosts.contains { host in
           tasks[TaskID(instance.path, on: host, batch: instance.batch)].map(isMeant) ?? false
         }
@@ -160,7 +160,7 @@ extension RunState {
       return ids.filter { id in
         guard let task = tasks[id], task.hasSucceeded, task.endOrder ?? 0 > end else { return false }
         return id.batch.starts(with: scope.batch)
-          && (id.target == failed.target || id.target == .local || failed.target == .local)
+          && (id.host == failed.host || id.target == .local || failed.target == .local)
       }
     }.sorted { $0.description < $1.description }
   }
@@ -228,15 +228,18 @@ extension RunState {
     guard let node = index.node(of: id.step), index[node].acts || isUndoing else { return [] }
     return surroundings(of: node, batch: id.batch).flatMap { _, parent, scope in
       index[parent].undoneAtEnd.flatMap { path -> [TaskID] in
-        guard let own = index.node(of: path), own < node else { return [] }
+        guard let position = index.node(of: path), position < node else { return [] }
         if isUndoing, index.isApply(id.step, of: path) { return [] }
         let step = Instance(path, batch: scope.batch)
         let hosts = steps[step]?.hosts ?? []
+        let own = id.host.map { host in index.delegates[path] == nil ? [] : tasks(of: step, for: host) } ?? []
+        if !own.isEmpty { return own }
         let isMember =
-          hosts.contains(id.target)
+          hosts.contains(id.target.subject)
           || index.step(path).flatMap { $0.isOnAnyHost == true ? nil : $0.group }
             .map { members(of: $0, at: step).contains { $0 == id.host } } ?? false
-        return (isMember ? [id.target] : hosts).map { TaskID(path, on: $0, batch: scope.batch) }
+        if isMember, hosts.contains(where: { $0.delegate != nil }) { return [] }
+        return (isMember ? [id.target.subject] : hosts).map { TaskID(path, on: $0, batch: scope.batch) }
       }
     }.filter { change in
       guard Participation(of: change, in: self).isGone else { return isUndoing || !isUndone(change) }

@@ -76,8 +76,8 @@ extension Participation {
       case .start:
         why.deserted(id.instance) ?? why.leftBehind(id) ?? why.removed(id) ?? why.deferred(id)
           ?? why.givenUp(id)
-      case .followUp: why.leftBehind(id) ?? why.drains(id) ?? why.deferred(id) ?? why.givenUp(id)
-      case .recheck: why.leftBehind(id) ?? why.givenUp(id)
+      case .followUp: why.outOfReach(id) ?? why.drains(id) ?? why.deferred(id) ?? why.givenUp(id)
+      case .recheck: why.outOfReach(id) ?? why.givenUp(id)
       case .result: why.notChosen(id) ?? Self(of: id, in: state)
       }
     self = reason ?? .takesPart
@@ -145,6 +145,14 @@ private struct Reasons {
     return leftBehind(id.host) ?? leftBehind(state.site(of: id).name)
   }
 
+  /// A change with `or failure` that was made elsewhere for a lost host is undone all the same.
+  func outOfReach(_ id: TaskID) -> Participation? {
+    guard let reason = leftBehind(id) else { return nil }
+    let isOwed =
+      state.index.undoneOnFailure.contains(id.step) && state.tasks[id]?.hasSucceeded == true
+    return isOwed ? leftBehind(state.site(of: id).name) : reason
+  }
+
   func drains(_ id: TaskID) -> Participation? {
     state.keeper(ofDrain: id).map { .leftBehind(by: $0) }
   }
@@ -157,6 +165,9 @@ private struct Reasons {
   func removed(_ id: TaskID) -> Participation? {
     guard state.hasLostHosts, let host = id.host, let step = state.index.step(id.step) else {
       return nil
+    }
+    if let delegate = id.target.delegate, !state.delegates(of: id.step).contains(delegate) {
+      return .removed
     }
     return removed(host, from: step.group)
   }

@@ -51,7 +51,7 @@ enum RebootRule {
     else { return false }
     // For a local step, another boot id may only mean that the run has moved to another machine.
     return host.bootID != bootID
-      && (attempt.task.target != .local || host.directoryID == attempt.directoryID)
+      && (state.site(of: attempt.task) != .local || host.directoryID == attempt.directoryID)
   }
 
   /// Whether a signal that the engine did not send ended the action, or a probe after it.

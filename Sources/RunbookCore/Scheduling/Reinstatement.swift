@@ -151,7 +151,7 @@ struct Reinstatement {
   }
 
   /// The tasks of each step together, in the order of the runbook.
-  private static func inOrder(_ ids: Set<TaskID>, _ index: PlanIndex) -> [[TaskID]] {
+  static func inOrder(_ ids: Set<TaskID>, _ index: PlanIndex) -> [[TaskID]] {
     func rank(_ id: TaskID) -> [Int] { [index.node(of: id.step) ?? 0] + id.batch }
     return Dictionary(grouping: ids, by: \.instance).values.map {
       $0.sorted { $0.target < $1.target }

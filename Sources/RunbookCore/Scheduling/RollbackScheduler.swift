@@ -58,15 +58,19 @@ enum RollbackScheduler {
   }
 
   /// Runs the `rollback at end` steps of a block that has ended. Skips hosts that failed in the block,
-  /// because a resume may continue there, unless that rollback has already started on them.
+  /// because a resume may continue there, unless that rollback has already started on them or says `or failure`.
   static func leave(
     _ node: PlanIndex.Node, _ instance: Instance, mayStart: Bool, _ pass: inout SchedulingPass
   ) -> Advancement {
+    let atWork: Set<Instance> =
+      node.undoneAtEnd.contains(where: pass.state.index.undoneOnFailure.contains)
+      ? pass.state.placesAtWork : []
     let order = pass.state.undoTurns(node.id, instance) { node.undoneAtEnd.contains($0.step) }
       .map { group in
         group.filter { turn in
           pass.state.tasks[turn.task].map { $0.undo != .none } ?? false
             || !pass.state.isUnfinished(instance, on: turn.task.host)
+            || pass.waits && Lifting.mayLift(turn.task, besides: atWork, pass.state)
         }
       }
     let ids = order.joined().map(\.task)
@@ -76,6 +80,13 @@ enum RollbackScheduler {
     // Keep following rollbacks that have started, even if nothing new may start.
     let hasBegun = ids.contains { pass.state.tasks[$0]?.isBeingUndone ?? false }
     guard isOver || hasBegun || mayStart && !pass.gate.isHeld else { return .idle }
+    for id in ids
+    where pass.state.index.undoneOnFailure.contains(id.step)
+      && pass.state.tasks[id]?.undo == TaskState.RollbackProgress.none
+      && !pass.state.lifted.contains(id) && pass.state.awaitsRetry(under: id)
+    {
+      pass.record(.taskLifted(id))
+    }
     // A failed rollback on one host does not block the rollback on the others.
     func hasDroppedOut(_ id: TaskID) -> Bool {
       pass.state.tasks[id]?.isUndoneBadly ?? false && pass.state.isUnfinished(instance, on: id.host)
@@ -189,7 +200,7 @@ enum RollbackScheduler {
 
   /// Before anything is undone, asks about the actions that did not succeed, and checks for all file actions whether
   /// their files have changed or their backups are gone.
-  private static func compare(_ ids: [TaskID], _ pass: inout SchedulingPass) -> Advancement {
+  static func compare(_ ids: [TaskID], _ pass: inout SchedulingPass) -> Advancement {
     var progress = Advancement.ended
     for id in ids {
       if TaskRollback.asksForReason(id, &pass) { progress = .active }
@@ -215,11 +226,14 @@ enum RollbackScheduler {
         continue
       }
       // No new rollback starts in this state, so skip the comparison and let running rollbacks finish.
-      guard pass.state.cancelledBy == nil, pass.state.owner.refusedLocks.isEmpty else {
+      let isLifted: Bool = pass.state.ending != nil && pass.state.lifted.contains(id)
+      guard pass.state.cancelledBy == nil || isLifted, pass.state.owner.refusedLocks.isEmpty else {
         return .ended
       }
       progress = .active
-      if pass.state.hostsToLock.isEmpty, pass.isUp(id.target) { pass.request(.compare(id)) }
+      if pass.state.hostsToLock.isEmpty || isLifted, pass.isUp(id.target) {
+        pass.request(.compare(id))
+      }
     }
     return progress
   }

@@ -39,7 +39,7 @@ struct ScheduleCache: Sendable {
     if let place = event.advancedPlace { outages?.noteProgress(at: place, in: index) }
     switch event {
     case .ownerTook, .taskReopened, .conditionReopened, .scopeReopened, .rollbackSkipped, .adopted,
-      .hostAbandoned, .approvalLapsed, .rewindStarted, .rewindEnded, .checksRetried:
+      .hostAbandoned, .approvalLapsed, .rewindStarted, .rewindEnded, .checksRetried, .endingBegan:
       discard()
     case .scopeLeftOut(let scope):
       guard outages?.hasFailure(in: scope.batch) == true else { break }

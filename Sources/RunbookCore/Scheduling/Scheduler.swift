@@ -39,6 +39,7 @@ package enum Scheduler {
     for host in unreachable.toDial { pass.request(.connect(.host(host))) }
     for host in pass.state.hostsToLock where pass.isUp(.host(host)) { pass.request(.lock(host)) }
     if !pass.state.owner.refusedLocks.isEmpty { _ = releasesLocks(&pass) }
+    if let ending = pass.state.ending { return complete(ending, &pass) }
     for id in pass.state.dueRechecks { pass.request(.recheck(id), for: StandIn(for: id, in: pass.state).task) }
     pass.gate = StartGate(pass.state)
     if pass.isPausing { pass.gate.bar() }
@@ -71,11 +72,37 @@ package enum Scheduler {
       case .underway?, nil: finish(.failed, &pass)
       }
     case .active, .idle:
-      if FreshOutputs.isStopping(pass), !FreshOutputs.areRead(&pass) { break }
-      let barrier: StopReason? = pass.isPausing ? .waitingForPerson : pass.gate.barrier(in: pass.state)
-      guard pass.effects.isEmpty || pass.isPausing, pass.state.yieldsLocks(at: barrier) else { break }
-      if releasesLocks(&pass) { pass.record(.locksTaken([])) }
+      if let setback = setback(pass), Lifting.begins(.stop(setback), &pass) { break }
+      prepareToStop(&pass)
     }
+  }
+
+  private static func prepareToStop(_ pass: inout SchedulingPass) {
+    if FreshOutputs.isStopping(pass), !FreshOutputs.areRead(&pass) { return }
+    let barrier: StopReason? = pass.isPausing ? .waitingForPerson : pass.gate.barrier(in: pass.state)
+    guard pass.effects.isEmpty || pass.isPausing, pass.state.yieldsLocks(at: barrier) else { return }
+    if releasesLocks(&pass) { pass.record(.locksTaken([])) }
+  }
+
+  /// The reason for which the run is about to stop, if something has gone wrong. A pause is no setback.
+  private static func setback(_ pass: SchedulingPass) -> StopReason? {
+    guard !pass.state.index.undoneOnFailure.isEmpty, pass.isSettled, !pass.isPausing else { return nil }
+    return stopReason(pass.state, pass.effects, barrier: pass.gate.barrier(in: pass.state)).flatMap { $0.isSetback ? $0 : nil }
+  }
+
+  /// Undoes the changes with `or failure`, and then ends the run or lets it stop.
+  private static func complete(_ ending: RunEnding, _ pass: inout SchedulingPass) {
+    pass.gate = StartGate(pass.state)
+    guard Lifting.finishes(&pass) else { return }
+    switch ending {
+    case .outcome(let outcome):
+      // A rollback that is in doubt, or whose host is lost, stops the run instead.
+      let isOpen: Bool = pass.state.standingFailSafeChanges.contains { pass.state.tasks[$0]?.isBeingUndone == true }
+      if !isOpen || outcome == .closed || outcome == .cancelled && pass.state.inFlight.isEmpty { return finish(outcome, &pass) }
+    case .stop(.hostUnreachable(let hosts)): for host in hosts { pass.gate.rollbackNeeds(host) }
+    case .stop: break
+    }
+    prepareToStop(&pass)
   }
 
   /// Nothing goes forward during a rewind, or under the runbook that it is about to replace.
@@ -96,7 +123,16 @@ package enum Scheduler {
     for id in started.map(\.id).sorted(by: { $0.description < $1.description })
     where !pass.state.isUndone(id) && !pass.state.reinstated.contains(id) {
       guard let step = pass.state.index.step(id.step), step.question == nil else { continue }
+      if pass.state.tasks[id]?.phase != .inFlight, !pass.state.liftedChanges(around: id).isEmpty {
+        // The walk goes on with it once these are made again, which a doubt would prevent.
+        if !pass.gate.isBarred, pass.state.isRerunByItself(id) { pass.record(.doubtSettled(id, .rerun, by: .runbook)) }
+        continue
+      }
       if TaskScheduler(step).run(id, mayStart: false, &pass) == .active { isActive = true }
+    }
+    for id in pass.state.lifted.filter({ pass.state.tasks[$0]?.isBeingUndone == true }).sorted(by: { $0.description < $1.description })
+    where Participation(of: id, for: .followUp, in: pass.state) != .deferred {
+      if TaskRollback.advance(id, &pass) == .active { isActive = true }
     }
     // A cancel waits for a `rollback at end` that is running, even if a correction has reopened a step before it.
     for key in pass.state.inFlight where pass.state.cancelledBy != nil {
@@ -112,6 +148,7 @@ package enum Scheduler {
   /// Records the final event, but only after the locks on the hosts are released. A crash in between leaves
   /// an open run that takes its locks again, never an ended run that still holds one.
   private static func finish(_ outcome: RunOutcome, _ pass: inout SchedulingPass) {
+    if outcome != .succeeded, Lifting.begins(.outcome(outcome), &pass) { return }
     let isStated: Bool = outcome == .closed || outcome == .succeeded && FreshOutputs.areReplaced(in: pass.state)
     guard isStated || FreshOutputs.areRead(&pass), releasesLocks(&pass) else { return }
     let isRejected: Bool = outcome == .succeeded && !isStated && FreshOutputs.failsVerdict(&pass)

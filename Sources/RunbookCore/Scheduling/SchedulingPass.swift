@@ -33,6 +33,12 @@ struct SchedulingPass {
   /// This pass has reopened a question that the walk is already past. No action starts before the next pass.
   var isAskingAgain: Bool = false
   private var reloader: SecretReloader = .init()
+  /// How many tasks are at work, of each step that is delegated to this machine. Computed on first use in each pass.
+  private var crowds: [StepPath: Int] = [:]
+  private var factsBeforePass: Int = 0
+
+  /// This pass has recorded nothing, so its effects are the turn's.
+  var isSettled: Bool { facts.count == factsBeforePass }
 
   init(state: consuming RunState, now: Timestamp) {
     self.state = state
@@ -46,12 +52,23 @@ struct SchedulingPass {
     heldChange = nil
     isAskingAgain = false
     reloader = SecretReloader()
+    crowds = [:]
+    factsBeforePass = facts.count
   }
 
   mutating func record(_ event: Event) {
     let fact = state.deciding(event, at: now)
     facts.append(fact)
     state.apply(fact)
+    if !crowds.isEmpty, case .attemptStarted(let id, _) = event { crowds[id.step]? += 1 }
+  }
+
+  /// Whether a task that runs on this machine for a host has to wait for others of its step.
+  mutating func isCrowded(_ id: TaskID) -> Bool {
+    guard state.index.delegatedToEngine.contains(id.step) else { return false }
+    let crowd: Int = crowds[id.step] ?? state.tasksAtWork(of: id.step)
+    crowds[id.step] = crowd
+    return crowd >= Limits.tasksOnEngine && state.tasks[id]?.isAtRest != false
   }
 
   mutating func request(_ effect: Effect) { effects.insert(effect) }
@@ -76,6 +93,8 @@ struct SchedulingPass {
   }
 
   mutating func end(_ id: TaskID, _ outcome: TaskOutcome) -> Advancement {
+    // What has waited for a change to be made again, such as a lasting check, comes first in the next pass.
+    if state.lifted.contains(id) { gate.bar() }
     record(.taskEnded(id, outcome))
     return outcome.isGood ? .ended : .failed
   }

@@ -27,6 +27,10 @@ struct SecretReloader {
         && (pass.state.owner.connections[pass.state.site(of: writer)] == .up
           || pass.state.cancelledBy == nil
             && Participation(of: writer, for: .followUp, in: pass.state) != .deferred)
+    }.filter { _, writer in
+      // Reading it may need a temporary change that is about to be made again.
+      let changes: [TaskID] = pass.state.liftedChanges(around: writer)
+      return !changes.contains { !pass.state.isUndone($0) && Lifting.isComing($0, &pass.state) }
     }
     for (slot, writer) in wanted {
       if case .failed(.output(let name, _)) = reload(slot, of: writer, readers: [], &pass),

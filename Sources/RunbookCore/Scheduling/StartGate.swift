@@ -72,13 +72,20 @@ struct StartGate {
 extension RunState {
   /// The rechecks that the run must wait for. Omits given-up hosts that the run can continue without.
   var awaitedRechecks: Set<TaskID> {
-    owner.toRecheck.filter { id in
+    possibleRechecks.filter { id in
       if case .lost = Participation(of: StandIn(for: id, in: self).task, for: .recheck, in: self) {
         false
       } else {
         true
       }
     }
+  }
+
+  /// A recheck under a lifted change waits until that is made again.
+  var possibleRechecks: Set<TaskID> {
+    lifted.isEmpty
+      ? owner.toRecheck
+      : owner.toRecheck.filter { !lifted.contains($0) && liftedChanges(around: $0).isEmpty }
   }
 
   func isDistrusted(_ host: Target) -> Bool { owner.giveUpCauses[host] == .distrusted }

@@ -149,6 +149,7 @@ enum StepScheduler {
     insteadOf others: [Target] = [],
     _ pass: inout SchedulingPass
   ) -> Advancement {
+    let hosts = pass.state.targets(for: hosts, at: instance)
     pass.record(.stepStarted(instance, hosts: hosts))
     AnyHost(step: step, node: node, instance: instance).dropTasks(on: others, &pass)
     // A task that one adoption dropped may be wanted again after another, even if its block has undone it since.

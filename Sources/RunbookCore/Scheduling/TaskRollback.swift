@@ -40,7 +40,8 @@ enum TaskRollback {
         pass.record(.rollbackSkipped(id, by: person))
         return .ended
       }
-      guard pass.state.cancelledBy == nil else { return .idle }
+      let isLifted: Bool = pass.state.ending != nil && pass.state.lifted.contains(id)
+      guard pass.state.cancelledBy == nil || isLifted else { return .idle }
       if asksForReason(id, &pass) { return .active }
       if task.isTouched, !task.isDecided, pass.state.hostsDrainedTogether(by: id) != nil {
         pass.record(.doubtRaised(id, .undrainsLostHost))
@@ -48,7 +49,7 @@ enum TaskRollback {
       }
       // Take the locks first: another run may have started on these hosts since this run stopped.
       guard pass.state.owner.refusedLocks.isEmpty else { return .idle }
-      guard pass.state.hostsToLock.isEmpty else { return .active }
+      guard pass.state.hostsToLock.isEmpty || isLifted else { return .active }
       guard pass.state.keepsRollback(of: id) else {
         return AttemptStarter.start(id, .rollback, &pass)
       }
@@ -57,7 +58,9 @@ enum TaskRollback {
     // Its own rollback does nothing, so there is nothing to decide.
     case .inDoubt where step.undoneBy != nil: return pass.endRollback(id, .done)
     case .inDoubt:
-      if pass.state.cancelledBy == nil, pass.state.isRerunByItself(id) {
+      if pass.state.cancelledBy == nil || pass.state.lifted.contains(id),
+        pass.state.isRerunByItself(id)
+      {
         pass.record(.doubtSettled(id, .rerun, by: .runbook))
       }
       return .active

@@ -17,6 +17,9 @@ struct TaskScheduler {
   private var outputs: StepOutputs { StepOutputs(step) }
 
   func run(_ id: TaskID, mayStart: Bool, _ pass: inout SchedulingPass) -> Advancement {
+    if !pass.state.lifted.isEmpty, let progress = Lifting.makeAgain(id, mayStart: mayStart, &pass) {
+      return progress
+    }
     guard let task = pass.state.tasks[id] else { return .idle }
     if task.outcome == nil, pass.state.owner.only != nil,
       Participation(of: id, for: task.phase == .toCome ? .start : .followUp, in: pass.state)

@@ -35,8 +35,8 @@ extension RunState {
     if plan.locks.contains(where: { needs($0.group) }) { return false }
     return !index.steps.contains { step in
       if omits(step.path) { return false }
-      if delegate(of: step.path)?.name == host { return true }
-      guard needs(step.group), step.isOnAnyHost != true, step.delegate == nil,
+      if delegates(of: step.path).contains(host) { return true }
+      guard needs(step.group), step.isOnAnyHost != true, !step.isDelegated,
         tasks[TaskID(step.path, host: host)]?.hasSucceeded != true
       else { return false }
       let place = Instance(step.path)

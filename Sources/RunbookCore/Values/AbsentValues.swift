@@ -157,8 +157,8 @@ struct AbsentValues {
   }
 
   private func isAbsent(_ output: OutputReference, on host: String?) -> Bool {
-    guard state.value(of: output, host: host, at: id.instance) == nil else { return false }
-    let slots = state.slots(of: output, host: host, at: id.instance)
+    guard state.value(of: output, host: host, at: id.instance, for: id) == nil else { return false }
+    let slots = state.slots(of: output, host: host, at: id.instance, for: id)
     if slots.contains(where: { state.secretWriters[$0] != nil }) { return false }
     return !isForecast
       || !output.writers.contains { tasks(of: $0).contains(where: \.hasSucceeded) }

@@ -75,7 +75,7 @@ extension TaskValues {
       state.index.secretFlow.contains($0, reference.name)
     }
     guard isSecret || reference.defaultValue != nil else { return [] }
-    let slots = state.slots(of: reference, host: id.host, at: id.instance)
+    let slots = state.slots(of: reference, host: id.host, at: id.instance, for: id)
     for path in reference.writers.reversed() {
       let batch = slots.first { $0.step == path }?.batch ?? []
       let writers = state.tasks(inBatch: batch).filter {

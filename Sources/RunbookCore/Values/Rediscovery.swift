@@ -13,10 +13,10 @@ extension RunState {
 
   /// The rechecks that may run now. Those after a pending discovery wait, since they may read its result.
   var dueRechecks: Set<TaskID> {
-    guard index.hasLastingDiscovery else { return owner.toRecheck }
+    guard index.hasLastingDiscovery else { return possibleRechecks }
     let pending = awaitedRechecks.filter { index.step($0.step)?.isLastingDiscovery == true }
     let first = pending.compactMap { index.node(of: $0.step) }.min() ?? Int.max
-    return owner.toRecheck.filter { (index.node(of: $0.step) ?? 0) <= first }
+    return possibleRechecks.filter { (index.node(of: $0.step) ?? 0) <= first }
   }
 
   /// The events for the result of a recheck. A lasting output that can't be read counts as drift.
@@ -93,7 +93,7 @@ enum Retargeting {
     }
     guard !waiting.isEmpty, let found = try? GroupResolver.resolve(group, at: instance, &pass).get()
     else { return }
-    var members = found.map(Target.host)
+    var members = pass.state.targets(for: found.map(Target.host), at: instance)
     if step.isOnAnyHost == true {
       members = [members.first(where: hosts.contains) ?? members.first].compactMap(\.self)
     }

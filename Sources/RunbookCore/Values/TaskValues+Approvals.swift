@@ -67,7 +67,7 @@ extension TaskValues {
       guard let hosts = state.steps[place]?.hosts, state.index.follows(id.instance, place) else {
         return []
       }
-      let own = TaskID(path, on: id.target, batch: place.batch)
+      let own = TaskID(path, on: id.target.subject, batch: place.batch)
       let ids =
         state.tasks.contains(own) ? [own] : hosts.map { TaskID(path, on: $0, batch: place.batch) }
       return ids.filter { !state.isUndone($0) }.compactMap { state.tasks[$0] }

@@ -120,7 +120,7 @@ struct RewindChoice {
       }
     }
     if let host = name.host {
-      named = named.filter { state.tasks.contains(TaskID($0.path, host: host, batch: $0.batch)) }
+      named = named.filter { !state.tasks(of: $0, for: host).isEmpty }
     }
     let paths = Set(named.map(\.path))
     if paths.count > 1 { throw .ambiguous(name, steps: paths.sorted()) }

@@ -94,6 +94,16 @@ final class InquiryTracker {
     guard let link = hosts[host],
       !questions.values.contains(where: { $0.subject == subject })
     else { return }
+    switch subject {
+    // The scheduler asks for all of these at once, and again after each answer.
+    case .recheck, .refresh, .reloadSecretOutputs:
+      if host == .local,
+        questions.values.count(where: { $0.host == .local }) >= Limits.tasksOnEngine
+      {
+        return
+      }
+    case .poll, .compare, .upload, .lock, .unlock: break
+    }
     let key = nextKey("q")
     guard let exchange = exchange(for: subject, key: key) else { return }
     let question = Question(

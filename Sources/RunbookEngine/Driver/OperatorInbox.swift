@@ -149,7 +149,9 @@ final class OperatorInbox {
         return
       }
       run.record(.cancelRequested(by: by), request: request)
-      for key in run.state.inFlight { run.afterCommit { self.attempts.cancel(key) } }
+      for key in run.state.inFlight where !run.state.outlastsCancel(key) {
+        run.afterCommit { self.attempts.cancel(key) }
+      }
     }
   }
 

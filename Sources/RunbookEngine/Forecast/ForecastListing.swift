@@ -56,7 +56,8 @@ struct ForecastListing {
       (hosts.isEmpty ? [.local] : hosts).map { TaskID(step.path, on: $0, batch: place.batch) }
     }
     if state.omits(step.path) { return tasks([]).map { ForecastRow(task: $0, verdict: .leftOut) } }
-    var group = step.group.map { members($0, place).map(Target.host) } ?? []
+    var group =
+      step.group.map { state.targets(for: members($0, place).map(Target.host), at: place) } ?? []
     if step.isOnAnyHost == true { group = [] }
     let doubt = run.assumptions.doubt(about: place)
     if doubt == nil, let started = state.steps[place], !started.isLeftOut {

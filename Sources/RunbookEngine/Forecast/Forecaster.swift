@@ -38,7 +38,7 @@ package struct Forecaster: Sendable {
 
   /// - Throws: the first secret that a guard needs and that can't be read.
   package func forecast() async throws(SecretProblem) -> Forecast {
-    let groups = Set(start.index.steps.compactMap(\.group))
+    let groups = Set(start.index.steps.filter { !$0.runsOnEngine }.compactMap(\.group))
     let choices = start.index.steps.filter { $0.isOnAnyHost == true }.compactMap(\.group).flatMap(
       start.pool)
     let members = groups.flatMap { start.members(of: $0, at: nil) }
@@ -71,7 +71,7 @@ package struct Forecaster: Sendable {
     await hosts.close()
     var forecast = Forecast()
     forecast.items = consensus.rows
-    let chosen: Set<Target> = Set(forecast.items.map(\.task.target))
+    let chosen: Set<Target> = Set(forecast.items.map(\.task.target.subject))
     forecast.unreachable = await hosts.unreachable.filter { host, _ in
       chosen.contains(host)
         || host.name.map({ Participation(ofCandidate: $0, in: start) }) != .notChosen

@@ -69,7 +69,7 @@ actor TaskProber {
           }
         }
         // Delegated tasks share a host, which answers one question at a time.
-        if step.delegate != nil, let (id, finding) = await group.next() { findings[id] = finding }
+        if step.isDelegated, let (id, finding) = await group.next() { findings[id] = finding }
       }
       for await (id, finding) in group { findings[id] = finding }
     }

@@ -30,7 +30,8 @@ struct VariableRules: FilePass {
           nameResolver.reportNoHost(name, range)
         }
       } else if !["reprise_run", "reprise_step", "reprise_attempt", "reprise_item"].contains(name),
-        !["reprise_partly", "reprise_started_by", "reprise_environment"].contains(name),
+        !["reprise_partly", "reprise_started_by", "reprise_environment", "reprise_delegate"]
+          .contains(name),
         name != GiveUp.variable || ![.check, .openGuard, .shell].contains(context.role),
         !shell.setsAnything, !library.setsAnything, !symbols.isDoubtful(name)
       {

@@ -43,9 +43,10 @@ extension Keyword {
       )
     case .step:
       (
-        "step NAME [\"TITLE\"] [on [any] GROUP [where EXPR]] [after A, B] [when EXPR] { … }",
+        "step NAME [\"TITLE\"] [on [any] GROUP] [for GROUP] [where EXPR] [after A, B] [when EXPR] { … }",
         "Evaluates `require` and `unless`, runs its action, evaluates `check`, then reads its outputs. "
-          + "Without `on` it runs on this machine; with `any`, on one host that can be reached."
+          + "Without `on` it runs on this machine; with `any`, on one host that can be reached. "
+          + "With `for`, it runs there once for each host of that group."
       )
     case .phase: ("phase NAME [\"TITLE\"] [when EXPR] { … }", "A named sequence of steps.")
     case .use:
@@ -128,8 +129,8 @@ extension Keyword {
       )
     case .rollback:
       (
-        "rollback [at end] [anytime] CODE | { run CODE check CHECK }",
-        "Undoes the step. With `at end`, it runs when the enclosing block ends. With `anytime`, it is safe even after a failed action."
+        "rollback [at end [or failure]] [anytime] CODE | { run CODE check CHECK }",
+        "Undoes the step. With `at end`, it runs when the enclosing block ends; with `or failure`, also when the run fails. With `anytime`, it is safe even after a failed action."
       )
     case .no: ("no rollback \"WHY\"", "A rollback leaves this step's changes in place.")
     case .point:

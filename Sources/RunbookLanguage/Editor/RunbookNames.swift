@@ -169,6 +169,7 @@ package struct RunbookNames {
     "host_user": "The current host's login user.", "host_port": "The current host's SSH port.",
     "reprise_run": "The id of the run.", "reprise_step": "The path of the step.",
     "reprise_attempt": "The attempt number, starting at 1.",
+    "reprise_delegate": "In a step `on DELEGATE for GROUP`, the host that runs the code.",
     "reprise_started_by": "Who started the run.",
     "reprise_environment": "The name of the run's environment; empty if it has none.",
   ]

@@ -10,14 +10,10 @@ extension Binder {
 
   mutating func checkDelegates() {
     for group in delegateGroups {
-      guard let hosts = members[group.id], hosts.count != 1 else { continue }
+      guard members[group.id]?.isEmpty == true else { continue }
       report(
-        .delegation,
-        "group `\(group.name)` runs a delegated step, so it needs one host, but it has \(hosts.count)",
-        at: group.origin,
-        help: hosts.isEmpty
-          ? "add a host to it"
-          : "declare a group for each of them, and write the step once for each")
+        .delegation, "group `\(group.name)` runs a delegated step, but it has no hosts",
+        at: group.origin, help: "add a host to it")
     }
   }
 }

@@ -42,7 +42,7 @@ struct StepLowering: FilePass {
     let timeout = syntax.timeout.map { valueLowering.time($0.amount) }
     let user =
       syntax.user.map { valueLowering.template($0, context) }
-      ?? (group == nil ? nil : position.user)
+      ?? (group == nil || syntax.isDelegatedToEngine ? nil : position.user)
     literalRules.checkUser(syntax.user)
     if user != nil, case .secret? = symbols.values[SecretDeclaration.sudoPassword]?.kind {
       _ = symbols.use(SecretDeclaration.sudoPassword)
@@ -58,6 +58,7 @@ struct StepLowering: FilePass {
     if syntax.keepsNothing != nil { step.keepsNothing = true }
     step.condition = selection
     step.delegate = DelegationRules(scope: scope).delegate(of: syntax)
+    if syntax.isDelegatedToEngine { step.isDelegatedToEngine = true }
     if syntax.isOnAnyHost { step.isOnAnyHost = true }
     let withoutDefault = readInRollback.filter { $0.defaultValue == nil }.map(\.name)
     if !withoutDefault.isEmpty { step.outputsInRollback = withoutDefault }
@@ -72,6 +73,7 @@ struct StepLowering: FilePass {
       step.sourceMode = (own ?? used).map { $0 & (used ?? $0) }
     }
     if syntax.rollbackAtEnd != nil { step.isUndoneAtEnd = true }
+    if syntax.isUndoneOnFailure { step.isUndoneOnFailure = true }
     if syntax.rollbackAnytime != nil { step.isUndoneAnytime = true }
     step.apply = syntax.apply.map {
       codeLowering.lower($0.code, .init(role: .action, group: group))

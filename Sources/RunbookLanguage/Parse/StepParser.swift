@@ -4,7 +4,7 @@ import RunbookPlan
 struct StepParser: Grammar {
   let parser: Parser
 
-  /// `step NAME ["title"] [on [any] GROUP [for GROUP] [where EXPR]] [after A, B] [when EXPR] { … }`
+  /// `step NAME ["title"] [on [any] GROUP] [for GROUP] [where EXPR] [after A, B] [when EXPR] { … }`
   func step() -> StepSyntax? {
     let documentation = cursor.documentation(before: cursor.index)
     let keyword = current.range
@@ -36,6 +36,11 @@ struct StepParser: Grammar {
     while true {
       if let option = optionParser.option(&options) {
         switch option.name {
+        case "on" where step.isDelegatedToEngine:
+          errors.report(
+            .formOrder, "`on` must come before `for`", option.range,
+            help: "write `on DELEGATE for \(step.group?.text ?? "GROUP")`")
+          (step.delegate, step.isDelegatedToEngine) = (groupOfStep(), false)
         case "on":
           step.isOnAnyHost = beginsAny
           if step.isOnAnyHost { advance() }
@@ -56,6 +61,9 @@ struct StepParser: Grammar {
         case "after": step.after += afterNames()
         case _: step.when = expressionParser.expression()
         }
+      } else if cursor.isWord("for"), !cursor.beginsLoop, step.group == nil {
+        advance()
+        (step.group, step.isDelegatedToEngine) = (groupOfStep(), true)
       } else if current.kind == .word, !current.isFirstOnLine, cursor.currentForm == nil,
         step.group == nil, options.seen == 0
       {
@@ -285,12 +293,17 @@ struct StepParser: Grammar {
     return true
   }
 
-  /// `at end` and `anytime` after `rollback`, in either order.
+  /// `at end [or failure]` and `anytime` after `rollback`, in either order.
   private func rollbackOptions(of step: StepSyntax) -> Bool {
     while !current.isFirstOnLine, cursor.isWord("at") || cursor.isWord("anytime") {
       let (start, isAtEnd) = (current.range, cursor.isWord("at"))
       advance()
       guard !isAtEnd || optionParser.require("end") else { return false }
+      if isAtEnd, cursor.isWord("or") {
+        advance()
+        guard optionParser.require("failure") else { return false }
+        step.isUndoneOnFailure = true
+      }
       let range = start.through(cursor.tokens[cursor.index - 1].range)
       if isAtEnd { step.rollbackAtEnd = range } else { step.rollbackAnytime = range }
     }

@@ -342,6 +342,8 @@ final class StepSyntax {
   var group: Name?
   /// `on DELEGATE for GROUP`
   var delegate: Name?
+  /// `for GROUP` without `on`
+  var isDelegatedToEngine: Bool = false
   /// `on any GROUP`
   var isOnAnyHost: Bool = false
   /// `on GROUP where …`
@@ -359,6 +361,8 @@ final class StepSyntax {
   var rollback: RollbackSyntax?
   /// `at end`
   var rollbackAtEnd: SourceRange?
+  /// `or failure` after `rollback at end`
+  var isUndoneOnFailure: Bool = false
   var rollbackAnytime: SourceRange?
   var apply: ApplySyntax?
   var outputs: [OutputSyntax] = []

@@ -10,6 +10,9 @@ extension Limits {
   /// lost.
   package static let leastFreeBytes: Int = 1 << 20
 
+  /// The tasks of a `step … for GROUP` that are at work on the engine's machine at once.
+  package static let tasksOnEngine: Int = 32
+
   package static let logins: Int = 128
   package static let openSSHLogins: Int = 64
   package static let descriptorsPerLogin: Int = 64

@@ -48,6 +48,10 @@ package final class PlanIndex: @unchecked Sendable {
   package private(set) var uploads: [Int] = []
   /// For each delegated step, the group that runs it.
   package private(set) var delegates: [StepPath: GroupID] = [:]
+  /// The steps that run on the engine's machine for each host of their group.
+  package private(set) var delegatedToEngine: Set<StepPath> = []
+  /// The steps with `rollback at end or failure`.
+  package private(set) var undoneOnFailure: Set<StepPath> = []
   /// The last step that changes something or is a point of no return.
   package private(set) var lastChange: Int?
   /// For each step that changes files, the `apply` steps that it triggers.
@@ -74,6 +78,8 @@ package final class PlanIndex: @unchecked Sendable {
       if step.action?.transfer != nil { uploads.append(node.id) }
       if step.changesHost || step.pointOfNoReturn != nil { lastChange = node.id }
       delegates[step.path] = step.delegate
+      if step.isDelegatedToEngine == true { delegatedToEngine.insert(step.path) }
+      if step.isUndoneOnFailure == true { undoneOnFailure.insert(step.path) }
       if step.isLastingDiscovery { hasLastingDiscovery = true }
       if step.hasFreshOutputs { hasFreshOutputs = true }
       if step.isUndoneAtEnd ?? false { nodes[block(around: node.id)].undoneAtEnd.append(step.path) }

@@ -6,6 +6,12 @@ extension Step {
       || outputs.contains { $0.source != nil }
   }
 
+  /// Whether its code runs on the engine's machine, be it once or for each host of a group.
+  package var runsOnEngine: Bool { group == nil || isDelegatedToEngine == true }
+
+  /// Whether its tasks run elsewhere than on the hosts that they are for.
+  package var isDelegated: Bool { delegate != nil || isDelegatedToEngine == true }
+
   package var hasAgreedOutputs: Bool { outputs.contains { $0.isAgreed == true } }
 
   package var hasFreshOutputs: Bool { outputs.contains { $0.isFresh == true } }

@@ -8,8 +8,10 @@ package struct Step: Codable, Hashable, Sendable {
   package var group: GroupID?
   /// `on any GROUP`: on one host of the group that can be reached.
   package var isOnAnyHost: Bool?
-  /// `on DELEGATE for GROUP`: the tasks are those of `group`'s hosts, but their code runs on the one host of this group.
+  /// `on DELEGATE for GROUP`: the tasks are those of `group`'s hosts, but their code runs on each host of this group.
   package var delegate: GroupID?
+  /// `for GROUP` without `on`: the tasks are those of `group`'s hosts, but their code runs on the engine's machine.
+  package var isDelegatedToEngine: Bool?
   /// `on GROUP where …`: only the hosts for which it holds when the step starts.
   package var condition: Expression?
   package var when: Expression?
@@ -30,6 +32,8 @@ package struct Step: Codable, Hashable, Sendable {
   package var keepsNothing: Bool?
   /// `rollback at end`: the step is undone when its enclosing block ends, whatever the outcome.
   package var isUndoneAtEnd: Bool?
+  /// `rollback at end or failure`: it is also undone when the run fails, and made again by a resume.
+  package var isUndoneOnFailure: Bool?
   /// `rollback anytime`: the rollback is safe however far the action got, and safe to repeat.
   package var isUndoneAnytime: Bool?
   /// `apply CODE` of a step that changes files: run on the host after each change, until it succeeds.

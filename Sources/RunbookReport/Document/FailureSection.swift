@@ -97,7 +97,7 @@ struct FailureSection {
     let row: HistoryRow = entry.first
     let tasks: [TaskID] = entry.rows.map(\.task).withoutRepeats
     let hosts: String = words.list(
-      state.inInventoryOrder(tasks.compactMap(\.host).withoutRepeats) { $0 }, most: 30)
+      state.inInventoryOrder(tasks, by: \.host).compactMap(\.target.label).withoutRepeats, most: 30)
     let items: [String] = entry.rows.map(\.items).filter { !$0.isEmpty }.withoutRepeats.map(
       ItemText.label)
     let title: String = row.step.map { state.index.step($0)?.title ?? $0 } ?? hosts

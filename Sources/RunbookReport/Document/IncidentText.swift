@@ -57,5 +57,7 @@ struct IncidentText {
 
 extension HistoryRow {
   /// Its step is empty if the row is about a host or the run.
-  var task: TaskID { TaskID(step ?? "", on: host.map(Target.host) ?? .local, batch: batch) }
+  package var task: TaskID {
+    TaskID(step ?? "", on: Target(host, delegate: delegate), batch: batch)
+  }
 }

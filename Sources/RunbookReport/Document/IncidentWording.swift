@@ -43,7 +43,9 @@ struct IncidentWording {
     return ReportPage.byItems(rows) { ($0.host, $0.items) }.map { alike in
       let items: [String] = alike.map(\.items).filter { !$0.isEmpty }.withoutRepeats.map(
         ItemText.label)
-      let hosts: [String] = state.inInventoryOrder(alike.compactMap(\.host).withoutRepeats) { $0 }
+      let hosts: [String] = state.inInventoryOrder(alike, by: \.host).compactMap(
+        \.task.target.label
+      ).withoutRepeats
       let work: String = [step, words.list(items, most: 20)].filter { !$0.isEmpty }.joined(
         separator: " ")
       return [work, words.list(hosts, most: 30)].filter { !$0.isEmpty }.joined(

@@ -123,6 +123,6 @@ extension RunDocument.Decision: JSONWritable {
 extension JSONWriter {
   /// The fields that name a task.
   package mutating func name(_ task: TaskID) {
-    fields(("step", task.step), ("host", task.host), ("batch", task.batch.unlessEmpty))
+    fields(("step", task.step), ("host", task.host), ("delegate", task.target.delegate), ("batch", task.batch.unlessEmpty))
   }
 }

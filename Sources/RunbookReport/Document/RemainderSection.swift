@@ -15,7 +15,7 @@ struct RemainderSection {
   private var changed: StillChanged { document.situation.stillChanged }
 
   var items: [ReportBlock.Item] {
-    let parts: [[Item]] = [unresolved, questions, owed, notUndone, inPlace, notRun, wayOn]
+    let parts: [[Item]] = [exposed, unresolved, questions, owed, notUndone, inPlace, notRun, wayOn]
     return Array(parts.joined())
   }
 
@@ -26,6 +26,15 @@ struct RemainderSection {
     }
     let command: String = Commands().show(state.runID)
     return [Item(name: words("How to go on", "Pour continuer"), value: command, isCode: true)]
+  }
+
+  private var exposed: [Item] {
+    ReportPage.grouped(changed.exposed, by: \.why.english).flatMap { alike in
+      list(
+        words("Still in effect despite the failure", "Toujours en vigueur malgré l'échec"),
+        alike.map(\.task),
+        because: words(alike[0].why.english, alike[0].why.french))
+    }
   }
 
   private var unresolved: [Item] {
@@ -68,7 +77,10 @@ struct RemainderSection {
   private var owed: [Item] {
     func hasRunAgain(_ id: TaskID) -> Bool { state.tasks[id]?.hasChangedAgain ?? false }
     let kinds: [(label: String, ids: [TaskID])] = [
-      (words("Not undone yet", "Pas encore défait"), changed.temporary),
+      (
+        words("Not undone yet", "Pas encore défait"),
+        changed.temporary.filter { id in !changed.exposed.contains { $0.task == id } }
+      ),
       (words("Not applied yet", "Pas encore appliqué"), changed.unapplied),
       (words("Perhaps left half done", "Peut-être laissé à moitié fait"), changed.dropped),
     ]
@@ -187,7 +199,7 @@ struct RemainderSection {
       let places: [String] = ReportPage.byItems(tasks) {
         ($0.host, $0.batch.isEmpty ? [] : state.items(at: $0.instance))
       }.map { alike in
-        let hosts: [String] = alike.compactMap(\.host).withoutRepeats
+        let hosts: [String] = alike.compactMap(\.target.label).withoutRepeats
         if hosts.isEmpty { return state.place(alike) }
         let isAll: Bool = hosts.count > Self.mostHosts && hosts.count == document.hosts.count
         let names: String =

@@ -312,7 +312,7 @@ struct ReportPage {
 
   /// The hosts of the tasks; for a local step that ran in several batches, the number of times.
   private func hosts(_ tasks: [TaskID]) -> ReportBlock.Cell {
-    let names = Self.grouped(tasks.compactMap(\.host)) { $0 }.map { $0[0] }
+    let names = Self.grouped(tasks.compactMap(\.target.label)) { $0 }.map { $0[0] }
     if names.isEmpty { return .init(tasks.count > 1 ? "× \(tasks.count)" : "") }
     let most = 30
     let rest = names.count - most

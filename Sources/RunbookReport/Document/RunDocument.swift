@@ -317,7 +317,7 @@ package struct RunDocument: Sendable {
     for output in step.outputs {
       let slots = [nil] + state.binding.hosts.map { Optional($0.name) }
       for host in slots {
-        let slot = OutputSlot(step: step.path, name: output.name, host: host)
+        let slot = state.slot(of: output.name, of: step.path, on: host)
         guard let value = state.outputs[slot] else { continue }
         outputs.append(
           OutputRow(

@@ -86,7 +86,7 @@ struct CheckText {
   private func values(in check: Check, _ step: Step, _ id: TaskID) -> String? {
     guard case .expression(let expression) = check.subject else { return nil }
     let values: [String] = step.outputs.map(\.name).filter(expression.names.contains).compactMap { name in
-      state.evaluate(.name(name), environment: step.environment, at: id.instance, on: id.host).map {
+      state.evaluate(.name(name), environment: step.environment, for: id).map {
         name + " = " + Printable.head(of: Printable.text(Expression.literal($0).text), width: 100)
       }
     }

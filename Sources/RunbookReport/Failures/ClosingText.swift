@@ -43,7 +43,9 @@ package struct ClosingText {
     return match.1 + commands.begin(match.2, beside: state)
   }
 
-  private var status: [Line] {
+  private var status: [Line] { StillChangedText(changed: situation.stillChanged, state: state).exposed + account }
+
+  private var account: [Line] {
     switch situation.status {
     case .running:
       [
@@ -77,12 +79,15 @@ package struct ClosingText {
   /// Why the run has stopped, which comes before all else.
   private var cause: [Line] {
     switch situation.status {
-    case .stopped(.drifted): drifted
+    case .stopped(.drifted): drifted + (hasFailedLift ? failures : [])
+    case .stopped(.denied), .ended(.cancelled), .ended(.closed): hasFailedLift ? failures : []
     case .stopped(.hostUnreachable(let hosts)):
       failures.unlessEmpty.map { $0 + unreachable(hosts) } ?? unreachable(hosts) + rollouts
     default: tellsFailures ? failures : []
     }
   }
+
+  private var hasFailedLift: Bool { situation.stillChanged.exposed.contains { state.tasks[$0.task]?.isUndoneBadly == true } }
 
   private var tellsFailures: Bool {
     switch situation.status {
@@ -239,6 +244,8 @@ package struct ClosingText {
       return offer("To roll back without that temporary change")
     case .skipRollback: return offer("To leave that change in place and continue")
     case .unlock(let holder): return offer("Only if run \(holder) no longer runs, and its state is lost")
+    case .close where !situation.stillChanged.exposed.isEmpty:
+      return offer("To undo only \(Words.list(situation.stillChanged.exposed.map(\.task.step).withoutRepeats)), and end the run for good")
     case .close: return offer("To leave everything as it is")
     case .resumeWithout, .rollbackWithout: return awaited.offer(command)
     case .resumeOverriding([.skippedGuard]) where state.lacksApproval: return offer("To continue without that approval")
@@ -305,7 +312,7 @@ package struct ClosingText {
     case .denied:
       let by = state.owner.denied.map { " by \($0.by)" } ?? ""
       let what = state.owner.denied.map { $0.task.step + " was denied" } ?? "it was denied"
-      return owed + last("stopped", ": \(what)\(by). To be asked again:  ")
+      return owed + alternatives + last("stopped", ": \(what)\(by). To be asked again:  ")
     case .drifted: return owed + last("stopped", ". After fixing it:  ") + alternatives
     case .hostUnreachable(let hosts):
       return owed + alternatives

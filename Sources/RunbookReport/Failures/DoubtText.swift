@@ -26,7 +26,7 @@ package struct DoubtText {
       for text in found.prefix(Self.mostFiles) {
         var line = Line()
         line.append(ShownState.inDoubt.glyph)
-        line.append(" " + id.step + Words.place([id.host]), .strong)
+        line.append(" " + id.step + (state.delegation([id], ReportWords(.en)) ?? Words.place([id.host])), .strong)
         line.append(": " + Printable.text(bytes: text))
         lines.append(line)
       }
@@ -90,7 +90,7 @@ package struct DoubtText {
   }
 
   private func known(_ task: TaskState, _ doubt: Doubt) -> [Line] {
-    let cause: Line = Detail.cause.line(FailureWords.of(doubt, host: task.id.host))
+    let cause: Line = Detail.cause.line(FailureWords.of(doubt, host: state.site(of: task.id).name))
     guard let attempt = state.attemptInDoubt(of: task) else { return [cause] }
     let bytes: Int = attempt.output.kept + attempt.error.kept
     let count: Int = lineCounts[task.id] ?? 0

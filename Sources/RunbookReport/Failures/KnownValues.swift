@@ -59,8 +59,10 @@ struct KnownValues {
   }
 
   private func value(of name: String, for id: TaskID) -> String? {
-    view(id).evaluate(.name(name), environment: environment, at: id.instance, on: id.host)?
-      .environmentText
+    if name == "reprise_delegate", case let site = state.site(of: id), site != id.target {
+      return site.name
+    }
+    return view(id).evaluate(.name(name), environment: environment, for: id)?.environmentText
   }
 
   /// A `secret` has no value in a run. An inventory's column, or an input of an old run, may hold one all the same.

@@ -57,7 +57,7 @@ struct LeftBehindText {
     let named = state.namesLeftBehind.map(Target.host)
     let ids = state.tasks {
       $0.outcome == .abandoned && $0.isTouched && !$0.isUndoneWell
-        && !named.contains($0.id.target)
+        && !named.contains($0.id.target.subject) && !named.contains(state.site(of: $0.id))
         && Participation(of: $0.id, in: state).isGone
     }.map(\.id)
     if ids.isEmpty { return [] }
@@ -89,7 +89,9 @@ extension HostLeftBehind {
     func steps(_ ids: [TaskID], and rest: [String] = []) -> String {
       let names = ids.map { id in
         id.step + state.itemSuffix([id])
-          + (state.site(of: id).name == name ? "" : " (\(Words.host(state.site(of: id))))")
+          + (state.site(of: id).name != name
+            ? " (\(Words.host(state.site(of: id))))"
+            : id.target.delegate == nil ? "" : words(" for ", " pour ") + (id.host ?? ""))
       }
       return words.list(names.withoutRepeats + rest, most: 12)
     }

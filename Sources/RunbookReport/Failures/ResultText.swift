@@ -34,7 +34,7 @@ extension RunState {
   private func result(_ name: String, of step: Step) -> String? {
     let places = [nil] + binding.hosts.map { Optional($0.name) }
     let values = places.compactMap { place in
-      outputs[OutputSlot(step: step.path, name: name, host: place)]?.environmentText
+      outputs[slot(of: name, of: step.path, on: place)]?.environmentText
     }.map { ColouredText.plain($0) }.filter { !$0.isEmpty }
     guard values.count == 1, !values[0].contains(where: \.isNewline) else { return nil }
     return values[0]

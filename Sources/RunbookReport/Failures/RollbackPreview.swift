@@ -33,6 +33,7 @@ package struct RollbackPreview: Hashable, Sendable {
     let run: String
     let step: StepPath
     let host: String?
+    let delegate: String?
     let batch: [Int]?
     let verdict: String
     let detail: String
@@ -68,7 +69,8 @@ package struct RollbackPreview: Hashable, Sendable {
           task.undo != .none || step.rollbackText == nil && !step.isSafeToRepeat
             || doubt.mayBeRunning
         {
-          add(.inDoubt, [task.id], FailureWords.of(doubt, host: task.id.host), state)
+          add(
+            .inDoubt, [task.id], FailureWords.of(doubt, host: state.site(of: task.id).name), state)
         }
       }
     }
@@ -186,7 +188,8 @@ package struct RollbackPreview: Hashable, Sendable {
     entries.flatMap { entry in
       entry.tasks.map {
         Record(
-          run: run, step: $0.step, host: $0.host, batch: $0.batch.unlessEmpty,
+          run: run, step: $0.step, host: $0.host, delegate: $0.target.delegate,
+          batch: $0.batch.unlessEmpty,
           verdict: entry.verdict.rawValue, detail: entry.detail,
           code: entry.code.unlessEmpty?.joined(separator: "\n"))
       }

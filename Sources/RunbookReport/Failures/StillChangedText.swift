@@ -62,13 +62,27 @@ struct StillChangedText {
       }
   }
 
+  /// The changes that were to be undone even after a failure, and are not.
+  var exposed: [Line] {
+    ReportPage.grouped(changed.exposed) { [$0.task.step, $0.why.english] }.map { alike in
+      let ids: [TaskID] = state.inInventoryOrder(alike.map(\.task), by: \.host)
+      var line: Line = Line()
+      line.append(ShownState.failed.glyph)
+      line.append(" " + ids[0].step + state.place(ids) + " is still in effect", .strong)
+      line.append(": " + alike[0].why.english)
+      return line
+    }
+  }
+
   /// Outstanding work: steps that are undone at the end of a block that has not ended on their hosts, and
   /// changed files whose `apply` has not run.
   var owed: [Line] {
     let isClosed = state.closedBy != nil
-    return inOwnWords(
-      (changed.temporary + awaitingRollback).withoutRepeats,
-      under: isClosed ? "Not undone yet, as the run was closed first:" : "Not undone yet:")
+    let told: Set<TaskID> = Set(changed.exposed.map(\.task))
+    return inOwnWords(changed.lifted, under: "Undone for now; a resume makes it again:")
+      + inOwnWords(
+        (changed.temporary + awaitingRollback).withoutRepeats.filter { !told.contains($0) },
+        under: isClosed ? "Not undone yet, as the run was closed first:" : "Not undone yet:")
       + list(
         changed.unapplied,
         under: "Files changed, but not applied yet"
@@ -102,9 +116,11 @@ struct StillChangedText {
       }
   }
 
-  /// Hosts share a row only if they have the same items.
+  /// Hosts share a row only if they have the same items and delegates.
   private func withSameItems(_ ids: [TaskID]) -> [[TaskID]] {
-    ReportPage.grouped(ReportPage.grouped(ids, by: \.host)) { state.itemSuffix($0) }.map {
+    ReportPage.grouped(ReportPage.grouped(ids, by: \.host)) {
+      [state.itemSuffix($0)] + $0.compactMap(\.target.delegate).sorted()
+    }.map {
       $0.flatMap(\.self)
     }
   }
@@ -116,6 +132,8 @@ struct StillChangedText {
     var line: Line = Line("    ")
     if !hosts.isEmpty { line.append(Words.list(hosts.withoutRepeats, most: 6) + ": ", .strong) }
     line.append((step.title ?? step.path) + state.itemSuffix(ids))
+    let delegates: [String] = ids.compactMap(\.target.delegate).withoutRepeats.sorted()
+    if !delegates.isEmpty { line.append(" (on \(Words.list(delegates)))") }
     return line
   }
 

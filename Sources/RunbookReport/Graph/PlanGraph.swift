@@ -79,7 +79,7 @@ package struct PlanGraph: Sendable {
   private func detail(_ step: Step) -> String {
     var parts: [String] = []
     if let group = step.group {
-      let on = step.isOnAnyHost == true ? "on any " : "on " + (step.delegate.map { name(of: $0) + " for " } ?? "")
+      let on = step.isOnAnyHost == true ? "on any " : step.runsOnEngine ? "for " : "on " + (step.delegate.map { name(of: $0) + " for " } ?? "")
       parts.append(on + name(of: group) + (step.condition.map { " where " + $0.text } ?? ""))
     }
     if hasTitlesInDetails, let title = step.title { parts.append(title) }

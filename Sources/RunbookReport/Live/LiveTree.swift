@@ -175,11 +175,11 @@ struct LiveTree {
     case .folded: return []
     }
     let told = tasks.compactMap { task in text.detail(of: task, step).map { (task, $0) } }
-    let column = indent + min(20, told.prefix(most).map { $0.0.id.host?.count ?? 0 }.max() ?? 0)
+    let column = indent + min(20, told.prefix(most).map { $0.0.id.target.label?.count ?? 0 }.max() ?? 0)
     var lines = told.prefix(most).map { task, words in
       var line = Line(blanks(indent))
       if isNamed {
-        line.append(Words.host(task.id.host))
+        line.append(Words.host(task.id.target.label))
         line.pad(to: column, gap: 0)
         line.append("  ")
       }

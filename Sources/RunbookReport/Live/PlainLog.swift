@@ -140,7 +140,7 @@ package struct PlainLog: Sendable {
       if text.isEmpty { continue }
       told[id, default: 0] += 1
       let name = state.index.step(id.step)?.name ?? id.step
-      let place = id.host.map { "@" + $0 } ?? state.place([id])
+      let place = id.target.label.map { "@" + $0 } ?? state.place([id])
       let prefix = "    " + name + place + " | "
       if told[id] == Self.mostLines + 1 {
         let command = commands.logs(state.runID, state.commandName(of: id))
@@ -314,12 +314,12 @@ package struct PlainLog: Sendable {
         state(.rolledBack, "\(place) undone")
       }
     case .doubtRaised(let id, let doubt) where [.actionUnfinished, .undrainsLostHost].contains(doubt):
-      state(.inDoubt, "\(id.step)\(self.state.place([id])): \(FailureWords.of(doubt, host: id.host))")
+      state(.inDoubt, "\(id.step)\(self.state.place([id])): \(FailureWords.of(doubt, host: self.state.site(of: id).name))")
     case .doubtRaised(let id, let doubt):
       guard toldDoubts.updateValue(doubt, forKey: id) != doubt else { return nil }
       state(
         .inDoubt,
-        "\(id.step)\(self.state.place([id])) is in doubt: \(FailureWords.of(doubt, host: id.host))")
+        "\(id.step)\(self.state.place([id])) is in doubt: \(FailureWords.of(doubt, host: self.state.site(of: id).name))")
     case .rechecked(let id, let end, _):
       guard end.verdict != .complete else { return nil }
       state(
@@ -327,7 +327,7 @@ package struct PlainLog: Sendable {
     case .compared(let id, _, _):
       guard let doubt = self.state.tasks[id]?.doubt, doubt.isOfComparison else { return nil }
       state(
-        .inDoubt, "\(id.step)\(self.state.place([id])): \(FailureWords.of(doubt, host: id.host))"
+        .inDoubt, "\(id.step)\(self.state.place([id])): \(FailureWords.of(doubt, host: self.state.site(of: id).name))"
       )
     case .confirmed(let id, let by, let comment):
       line.append("  \(id.step): confirmed by \(by)" + (comment.map { ": " + $0 } ?? ""))
@@ -347,6 +347,8 @@ package struct PlainLog: Sendable {
       line.append("  \(id.step)\(self.state.place([id])): the earlier answer no longer applies")
     case .taskReopened(let id, _) where Participation(of: id, in: self.state) == .deferred:
       line.append("  \(id.step)\(self.state.place([id])): left for later with --limit")
+    case .taskReopened(let id, _) where self.state.lifted.contains(id):
+      line.append("  \(id.step)\(self.state.place([id])): to be made again, since the work in its block goes on")
     case .taskReopened(let id, let by):
       line.append("  \(id.step)\(self.state.place([id])): retried by \(by)")
     case .answered(let id, let name, let value, let by):
@@ -364,6 +366,8 @@ package struct PlainLog: Sendable {
     case .rewindEnded: state(.rolledBack, "rewound")
     case .wentBack(let steps) where !steps.isEmpty: line.append("going back to repeat \(Words.list(steps, most: 12))")
     case .wentBack, .resultsKept: return nil
+    case .endingBegan: return nil
+    case .taskLifted(let id): line.append("  \(id.step)\(self.state.place([id])): to be undone, since the work in its block has stopped")
     case .taskReinstated(let id): line.append("  \(id.step)\(self.state.place([id])): made again for the rollback")
     case .checksRetried(let id, nil): line.append("  \(id.step)\(self.state.place([id])): only its checks run again")
     case .checksRetried(let id, let by?):

@@ -52,7 +52,7 @@ extension FailureRow {
     let printed = [failed.answer?.text ?? [], failed.answer?.errorText ?? []]
     self.init(
       step: failed.step.path, title: failed.step.title,
-      hosts: failed.task.id.host.map { [$0] } ?? [],
+      hosts: failed.task.id.target.label.map { [$0] } ?? [],
       failure: failed.cause, explanation: failed.explanation,
       isUnknown: failed.answer?.answer == .cannotTell,
       isRollback: failed.isRollback, asked: failed.check?.text ?? "",

@@ -138,6 +138,11 @@ extension ReportWords {
       self(
         "free the lock, if the state of run \(holder) is gone for good",
         "libérer le verrou, si l'état de \(holder) est définitivement perdu")
+    case .cancel where state.owner.stopReason == .denied,
+      .close where !state.standingFailSafeChanges.isEmpty:
+      self(
+        "undo the temporary change that is still in effect, and end the run",
+        "retirer le changement temporaire encore en vigueur, et terminer")
     case .cancel: self("stop its running actions", "arrêter ce qu'il exécute")
     case .close: self("leave everything as it is", "tout laisser en l'état")
     case .cleanUp: self("clean up on the hosts", "nettoyer les hôtes")

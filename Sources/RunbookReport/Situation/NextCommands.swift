@@ -26,6 +26,14 @@ package struct NextCommands: Sendable {
     case .stopped(let reason): choose(stopped: reason, state)
     case .ended(let outcome): choose(ended: outcome, state)
     }
+    // Both try once more to undo a change with `or failure`.
+    if state.outcome?.isFinal == false,
+      state.standingFailSafeChanges.contains(where: { !state.rollbackLacksReason($0) })
+    {
+      alternatives = (alternatives + [.close]).withoutRepeats
+    } else if status == .stopped(.denied), state.needsCancelAfterDenial {
+      alternatives.append(.cancel)
+    }
     // The runbook knows better how to go on without a host.
     if result?.offersWayWithoutHosts(for: state.runID) == true {
       let own = Self.leaving(state)

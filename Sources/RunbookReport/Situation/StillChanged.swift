@@ -4,6 +4,10 @@ import RunbookCore
 package struct StillChanged: Sendable {
   /// Steps with `rollback at end` that are in effect, such as a drained host or a paused failover.
   package let temporary: [TaskID]
+  /// Steps with `rollback at end or failure` that are in effect although the run has failed, each with the reason.
+  package let exposed: [(task: TaskID, why: Phrase)]
+  /// Such steps that the run has undone, and that a resume makes again.
+  package let lifted: [TaskID]
   /// The `apply` steps whose files have changed, and that have not run.
   package let unapplied: [TaskID]
   /// Tasks of a successful run whose action had run without success when they were skipped or removed.
@@ -24,7 +28,13 @@ package struct StillChanged: Sendable {
   /// - Parameter isRunning: a process is at work, so a change counts only while the run waits for a person.
   init(_ state: RunState, isRunning: Bool, _ evidence: RunEvidence?) {
     let isAtRest = !isRunning || state.question != nil
-    temporary = isAtRest ? state.owedAtEnd : []
+    let hasFailed =
+      state.outcome.map { $0 != .succeeded } ?? (state.owner.stopReason?.isSetback == true)
+    let standing = hasFailed ? state.standingFailSafeChanges : []
+    let atWork = standing.isEmpty ? [] : state.placesAtWork
+    exposed = standing.map { ($0, Self.reason(forExposed: $0, atWork: atWork, state)) }
+    lifted = isAtRest && state.outcome?.isFinal != true ? state.liftedChanges : []
+    temporary = ((isAtRest ? state.owedAtEnd : []) + standing).withoutRepeats
     unapplied = (isAtRest ? state.unapplied : []).filter { id in
       let task = state.tasks[id]
       // An action in flight may yet run its own `apply`.
@@ -79,6 +89,37 @@ package struct StillChanged: Sendable {
     label: String, text: String
   )] {
     remainders.map { ($0.step + state.place([$0]), words($1.english, $1.french)) }
+  }
+
+  private static func reason(forExposed id: TaskID, atWork: Set<Instance>, _ state: RunState)
+    -> Phrase
+  {
+    let (task, site) = (state.tasks[id], state.site(of: id))
+    if task?.isUndoneBadly == true {
+      return Phrase(english: "undoing it failed", french: "son retrait a échoué")
+    }
+    if Participation(of: site, in: state).isGivenUp {
+      return Phrase(
+        english: "\(Words.host(site)) can't be reached",
+        french: "\(Words.host(site)) est injoignable")
+    }
+    if task?.isBeingUndone == true {
+      return Phrase(
+        english: "it is not known to be undone", french: "son retrait n'est pas confirmé")
+    }
+    if state.isNeeded(id, by: atWork) {
+      return Phrase(
+        english: "an action that needs it may still be running",
+        french: "une action qui en dépend tourne peut-être encore")
+    }
+    if task?.openDoubt != nil || state.rollbackLacksReason(id) {
+      return Phrase(
+        english: "its own action did not succeed, so only you can say whether to undo it",
+        french: "sa propre action n'a pas réussi : à vous de décider de son retrait")
+    }
+    return Phrase(
+      english: "the run has stopped without undoing it",
+      french: "l'exécution s'est arrêtée sans le retirer")
   }
 
   private static func phrase(for remainder: Remainder, _ state: RunState, _ evidence: RunEvidence?)
@@ -138,14 +179,21 @@ package struct StillChanged: Sendable {
   package func pending(in state: RunState, _ words: ReportWords) -> [(label: String, text: String)]
   {
     [
-      (words("Not undone yet", "Pas encore défait"), temporary),
+      (
+        words("Still in effect despite the failure", "Toujours en vigueur malgré l'échec"),
+        exposed.map(\.task)
+      ),
+      (
+        words("Not undone yet", "Pas encore défait"),
+        temporary.filter { id in !exposed.contains { $0.task == id } }
+      ),
       (words("Not applied yet", "Pas encore appliqué"), unapplied),
       (words("Perhaps left half done", "Peut-être laissé à moitié fait"), dropped),
       (words("From before the correction", "Antérieur à la correction"), outdated),
       (words("Undone across two versions", "Défait entre deux versions"), mixed),
     ].compactMap { label, ids in
       let steps = ReportPage.grouped(ids, by: \.step).map { ids in
-        let hosts = ids.compactMap(\.host).withoutRepeats
+        let hosts = ids.compactMap(\.target.label).withoutRepeats
         let place = hosts.isEmpty ? "" : " (\(words.list(hosts)))"
         return ids[0].step + place + (hosts.isEmpty ? state.place(ids) : state.itemSuffix(ids))
       }

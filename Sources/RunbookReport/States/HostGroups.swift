@@ -45,7 +45,8 @@ package struct HostGroups {
 
   /// What to count tasks as: in a loop, a step may run several times in the same place.
   package static func unit(of tasks: [TaskState]) -> String {
-    Set(tasks.compactMap(\.id.host)).count == tasks.count ? "host" : "time"
+    if tasks.contains(where: { $0.id.target.delegate != nil }) { return "task" }
+    return Set(tasks.compactMap(\.id.host)).count == tasks.count ? "host" : "time"
   }
 
   func pieces(of tasks: [TaskState]) -> [Line] {
@@ -74,7 +75,7 @@ package struct HostGroups {
   private func folded(_ shown: ShownState, _ tasks: [TaskState]) -> Line {
     var line = Line()
     line.append(shown.glyph)
-    let only = tasks.count == 1 ? tasks[0].id.host : nil
+    let only = tasks.count == 1 ? tasks[0].id.target.label : nil
     let what = Self.unit(of: tasks)
     line.append(" " + (only ?? Words.count(tasks.count, what)))
     if tasks.allSatisfy({ $0.id.batch == tasks[0].id.batch }) {

@@ -151,7 +151,9 @@ extension RunState {
             !scopes.contains(where: { leftOutScopes.contains(Instance($0, batch: batch)) })
           else { return count }
           let hosts: [String] = iteration.element.hosts ?? []
-          return count + hosts.count { !Participation(of: TaskID(step.path, on: .host($0), batch: batch), in: self).isGone }
+          return count
+            + targets(for: hosts.map(Target.host), at: Instance(step.path, batch: batch))
+            .count { !Participation(of: TaskID(step.path, on: $0, batch: batch), in: self).isGone }
         }
       }
     }
@@ -213,7 +215,7 @@ extension RunState {
     if itemNumber(at: id.instance) != nil {
       return TaskID(step, on: id.target, batch: id.batch).description
     }
-    guard let host = id.host else { return step }
+    guard let host = id.target.label else { return step }
     let hasSiblings =
       steps[id.instance]?.hosts.count ?? 0 > 1 || tasks.keys.count { $0.step == id.step } > 1
     return hasSiblings ? step + "@" + host : step
@@ -269,12 +271,21 @@ extension RunState {
   /// Where tasks of one step ran: ` on db-1`. A local step runs once per enclosing batch, and then the
   /// batch's hosts are named: ` for db-1`.
   func place(_ ids: [TaskID]) -> String {
-    if let first = ids.first, first.host != nil, case let site = site(of: first), site != first.target {
-      return itemSuffix(ids) + Words.place([site.name]) + " for " + Words.list(ids.compactMap(\.host).withoutRepeats)
-    }
+    if let text = delegation(ids, ReportWords(.en)) { return itemSuffix(ids) + text }
     let text = Words.place(ids.map(\.host))
     guard text.isEmpty, let names = batchNames(ids) else { return itemSuffix(ids) + text }
     return itemSuffix(ids) + " for " + names
+  }
+
+  /// ` on lb-1 and lb-2 for web-1` for tasks of a delegated step; nil for any other step.
+  package func delegation(_ ids: [TaskID], _ words: ReportWords) -> String? {
+    guard let first = ids.first, first.host != nil, site(of: first) != first.target else { return nil }
+    let bySite: [[TaskID]] = ReportPage.grouped(ids) { site(of: $0) }.sorted { site(of: $0[0]) < site(of: $1[0]) }
+    return ReportPage.grouped(bySite) { Set($0.map(\.host)) }.map { alike in
+      let sites: [String] = alike.compactMap { site(of: $0[0]).name }
+      return (sites.isEmpty ? "" : words(" on ", " sur ") + words.list(sites)) + words(" for ", " pour ")
+        + words.list(alike[0].compactMap(\.host).withoutRepeats)
+    }.joined(separator: ",")
   }
 
   /// Describes tasks, grouping consecutive ones of the same step: `install on db-1 and db-2`.
@@ -292,7 +303,7 @@ extension RunState {
 
   /// The name of a task's host in a list of them.
   package func hostName(_ id: TaskID) -> String {
-    let name = id.host ?? batchNames([id]).map { "for " + $0 } ?? Words.host(nil)
+    let name = id.target.label ?? batchNames([id]).map { "for " + $0 } ?? Words.host(nil)
     return name + itemSuffix([id])
   }
 

@@ -82,9 +82,10 @@ package struct ForecastText {
     if instance.batch.count > row.items.count {
       line.append(" · batch " + instance.batch.map(String.init).joined(separator: "."))
     }
-    if let delegate = index.delegates[instance.path], let host = (binding.groups[delegate] ?? []).first ?? binding.lost?[delegate]?.first {
-      line.append(" · runs on " + host)
+    if let group = index.delegates[instance.path] {
+      line.append(" · runs on " + Words.list(binding.everyone?[group]?.map(\.name) ?? binding.groups[group] ?? []))
     }
+    if index.delegatedToEngine.contains(instance.path) { line.append(" · runs on this machine") }
     if let title = index.step(instance.path)?.title { line.append("  " + title, .quiet) }
     let point = index.step(instance.path)?.pointOfNoReturn
     return ForecastStep(
@@ -145,7 +146,7 @@ package struct ForecastText {
 
   private func isAway(_ row: ForecastRow) -> Bool {
     guard case .noAnswer = row.verdict else { return false }
-    return away.contains { $0.host == row.task.target }
+    return away.contains { $0.host == (row.task.target.delegate.map(Target.host) ?? row.task.target) }
   }
 
   private func remedy(_ row: ForecastRow) -> String? {
@@ -161,11 +162,15 @@ package struct ForecastText {
     let row = group[0]
     var line = Line("    ")
     line.append(glyph(row.verdict))
-    let names = group.compactMap(\.task.host)
+    // A host stands for all its delegates, if they agree.
+    let delegates = row.task.target.delegate == nil ? [] : Set(rows.filter { $0.task.instance == row.task.instance }.map(\.task.target.delegate))
+    let names = ReportPage.grouped(group.map(\.task.target), by: \.name).flatMap { targets in
+      targets.count == delegates.count ? [targets[0].subject] : targets
+    }.compactMap(\.label)
     if !names.isEmpty {
       line.append(
         " "
-          + (names.count == hosts.count && names.count > 3
+          + (names.count == hosts.count && names.count > 3 && group.count == names.count * max(1, delegates.count)
             ? "all \(names.count) hosts" : Words.list(names)))
     }
     let text = (names.isEmpty ? " " : ": ") + words(row)

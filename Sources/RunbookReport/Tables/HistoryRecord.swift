@@ -7,6 +7,7 @@ package struct HistoryRecord: JSONRecord {
   private let kind: String
   private let step: StepPath?
   private let host: String?
+  private let delegate: String?
   private let batch: [Int]?
   private let state: String?
   private let durationMilliseconds: Int?
@@ -23,7 +24,7 @@ package struct HistoryRecord: JSONRecord {
 
   package init(_ row: HistoryRow, run: String) {
     (self.run, time, kind) = (run, row.time.rfc3339, row.kind.rawValue)
-    (step, host, batch) = (row.step, row.host, row.batch.unlessEmpty)
+    (step, host, delegate, batch) = (row.step, row.host, row.delegate, row.batch.unlessEmpty)
     state = (row.state == .unwatched ? .running : row.state)?.rawValue
     (durationMilliseconds, attempt, exitStatus) = (row.duration, row.attempt, row.status)
     (note, by, comment) = (row.note.isEmpty ? nil : row.note, row.by, row.comment)

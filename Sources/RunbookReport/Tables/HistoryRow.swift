@@ -15,6 +15,8 @@ package struct HistoryRow: Hashable, Sendable {
   package var kind: Kind
   package var step: StepPath?
   package var host: String?
+  /// Where the task ran, if its step has several delegates.
+  package var delegate: String?
   package var batch: [Int] = []
   /// The items of the enclosing `for` loops, outermost first.
   package var items: [String] = []
@@ -56,6 +58,7 @@ package struct HistoryRows {
   package private(set) var rows: [HistoryRow] = []
   private var attempts: JournaledAttempts
   private var answered: Set<TaskID> = []
+  private var lifted: Set<TaskID> = []
   private var loops: JournaledItems = .init()
   private var versions: JournaledVersions
   /// The hosts of the steps that started or moved after a lasting output changed; nil until one has.
@@ -245,6 +248,8 @@ package struct HistoryRows {
       if let finished = attempts.reopen(id, at: time) { append(finished) }
       if answered.remove(id) != nil {
         decide(id, time, .decision, words("to be asked again", "à redemander"), by: by)
+      } else if lifted.remove(id) != nil {
+        decide(id, time, .event, words("to be made again, since the work in its block goes on", "à refaire, car le travail de son bloc reprend"))
       } else if let host = id.host, limit?.contains(host) == false {
         decide(id, time, .decision, words("left for later with --limit", "remis à plus tard avec --limit"), by: by)
       } else {
@@ -285,6 +290,10 @@ package struct HistoryRows {
       add(time, .event, words("goes back to repeat ", "revient refaire ") + words.list(steps, most: 12))
     case .wentBack: break
     case .resultsKept: noteKept(fact)
+    case .endingBegan: break
+    case .taskLifted(let id):
+      lifted.insert(id)
+      decide(id, time, .event, words("to be undone, since the work in its block has stopped", "à défaire, car le travail de son bloc s'est arrêté"))
     case .taskReinstated(let id):
       decide(id, time, .event, words("made again for the rollback", "refait pour le retour arrière"))
     case .checksRetried(let id, nil):
@@ -390,7 +399,7 @@ package struct HistoryRows {
   ) {
     var row = HistoryRow(time, kind, note: note, by: by)
     row.comment = comment
-    (row.step, row.host, row.batch) = (id.step, id.host, id.batch)
+    (row.step, row.host, row.delegate, row.batch) = (id.step, id.host, id.target.delegate, id.batch)
     row.items = loops.items(of: id.step, batch: id.batch)
     rows.append(row)
   }
@@ -414,7 +423,7 @@ package struct HistoryRows {
     // A doubt is raised again once the checks have answered.
     let isListed =
       attempts.isInDoubt(id)
-      ?? (rows.last { ($0.step, $0.host, $0.batch) == (id.step, id.host, id.batch) }?.state
+      ?? (rows.last { $0.task == id }?.state
         == .inDoubt)
     if isListed, ![.valueLost, .actionUnfinished, .undrainsLostHost].contains(doubt) { return }
     append(attempts.raise(id, doubt, at: time))

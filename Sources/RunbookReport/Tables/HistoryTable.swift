@@ -74,7 +74,7 @@ package struct HistoryTable {
         durationWidth: row.duration.map { DurationText.of($0).utf8.count }, attempt: row.attempt,
         status: row.status)
       let isNewPlace = places.insert(place).inserted
-      let isNewHost = hosts.insert(row.host).inserted
+      let isNewHost = hosts.insert(row.task.target.label).inserted
       return endings.insert(ending).inserted || isNewPlace || isNewHost
     }
   }
@@ -96,11 +96,11 @@ package struct HistoryTable {
     let step = Line((row.step ?? "") + batch + row.itemSuffix)
     // Decisions and run events have no state, so their note starts in the first free column.
     if row.state == nil, row.duration == nil, row.attempt == nil, row.status == nil {
-      let place = row.host.map { [step, Line($0)] } ?? (row.step == nil ? [] : [step])
+      let place = row.task.target.label.map { [step, Line($0)] } ?? (row.step == nil ? [] : [step])
       return [Line(clock.time(row.time), .quiet)] + place + [note]
     }
     return [
-      Line(clock.time(row.time), .quiet), step, Line(row.host ?? ""), state,
+      Line(clock.time(row.time), .quiet), step, Line(row.task.target.label ?? ""), state,
       Line(row.duration.map(DurationText.of) ?? ""),
       Line(row.attempt.map(String.init) ?? ""), Line(row.status.map(String.init) ?? ""), note,
     ]

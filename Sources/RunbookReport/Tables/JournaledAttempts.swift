@@ -96,11 +96,12 @@ struct JournaledAttempts {
     flights[id]?.isInDoubt = true
     return row(
       id, flights[id], .inDoubt, at: time,
-      note: words(FailureWords.of(doubt, host: id.host), words.doubt(doubt)))
+      note: words(FailureWords.of(doubt, host: id.target.delegate ?? id.host), words.doubt(doubt)))
   }
 
   mutating func abandon(_ host: String, at time: Timestamp) -> [HistoryRow] {
-    let ids: [TaskID] = flights.keys.filter { $0.host == host }.sorted {
+    let ids: [TaskID] = flights.keys.filter { $0.host == host || $0.target.delegate == host }.sorted
+    {
       $0.description < $1.description
     }
     return ids.map { id in
@@ -168,6 +169,7 @@ struct JournaledAttempts {
     var row: HistoryRow = HistoryRow(
       time, flight?.attempt.purpose == .rollback ? .rollback : .attempt, note: note)
     (row.step, row.host, row.batch, row.state) = (id.step, id.host, id.batch, state)
+    row.delegate = id.target.delegate
     guard let flight else { return row }
     for (reason, length) in flight.skipped.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
       row.note +=

@@ -5,6 +5,7 @@ package struct TaskRecord: JSONRecord {
   private let run: String
   private let step: StepPath
   private let host: String?
+  private let delegate: String?
   private let batch: [Int]?
   private let state: String
   private let attempts: Int?
@@ -32,6 +33,7 @@ package struct TaskRecord: JSONRecord {
     (run, self.step, host, batch) = (
       state.runID, step.path, task?.id.host, task?.id.batch.unlessEmpty
     )
+    delegate = task?.id.target.delegate
     // Being unwatched is a property of the run, which `runs --json` reports.
     if shown == .satisfied, task.map(state.isUnchanged) == true { isUnchanged = true }
     self.state = (shown == .unwatched ? .running : isUnchanged == nil ? shown : .done).rawValue

@@ -90,6 +90,9 @@ extension Event {
         only: json("only"), isStandby: json("standby") ?? implied)
     case "ownerLeft": self = try .ownerLeft(StopReason(json))
     case "runEnded": self = try .runEnded(json("outcome"), without: json("without") ?? [])
+    case "endingBegan":
+      let outcome: RunOutcome? = try json("outcome")
+      self = if let outcome { .endingBegan(.outcome(outcome)) } else { try .endingBegan(.stop(StopReason(json))) }
     case "backupsRemoved": self = try .backupsRemoved(json("tasks"), without: json("without") ?? [])
     case "runCopied": self = try .runCopied(to: json("to"))
     case "hostAbandoned": self = try .hostAbandoned(host: json("host"), by: json("by"))
@@ -187,6 +190,7 @@ extension Event {
     case "wentBack": self = try .wentBack(repeating: json("steps"))
     case "resultsKept": self = try .resultsKept(from: json("places"), files: json("files") ?? [])
     case "taskReinstated": self = try .taskReinstated(json("task"))
+    case "taskLifted": self = try .taskLifted(json("task"))
     case "checksRetried": self = try .checksRetried(json("task"), by: json("by"))
     case "noReturnOverridden": self = try .noReturnOverridden(by: json("by"), file: json("file"))
     case "originalKept": self = try .originalKept(mark: json("mark"), by: json("by"))
@@ -215,6 +219,10 @@ extension JSONWriter {
         ("only", only), ("standby", isStandby))
     case .ownerLeft(let reason):
       fields(("event", "ownerLeft"))
+      fields(of: reason)
+    case .endingBegan(.outcome(let outcome)): fields(("event", "endingBegan"), ("outcome", outcome))
+    case .endingBegan(.stop(let reason)):
+      fields(("event", "endingBegan"))
       fields(of: reason)
     case .runEnded(let outcome, let hosts):
       fields(("event", "runEnded"), ("outcome", outcome), ("without", hosts.unlessEmpty))
@@ -352,6 +360,7 @@ extension JSONWriter {
     case .resultsKept(let places, let files):
       fields(("event", "resultsKept"), ("places", places), ("files", files.unlessEmpty))
     case .taskReinstated(let task): fields(("event", "taskReinstated"), ("task", task))
+    case .taskLifted(let task): fields(("event", "taskLifted"), ("task", task))
     case .checksRetried(let task, let by): fields(("event", "checksRetried"), ("task", task), ("by", by))
     case .noReturnOverridden(let by, let file):
       fields(("event", "noReturnOverridden"), ("by", by), ("file", file))

@@ -12,14 +12,14 @@ extension Instance: JSONPart {
   }
 }
 
-/// `{"step":…,"host":…,"batch":[…]}`
+/// `{"step":…,"host":…,"delegate":…,"batch":[…]}`
 extension TaskID: JSONPart {
   init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
     let json = try Fields(json, of: key)
-    self = try TaskID(json("step"), on: json("host"), batch: json("batch") ?? [])
+    self = try TaskID(json("step"), on: Target(json("host"), delegate: json("delegate")), batch: json("batch") ?? [])
   }
   package func write(to json: inout JSONWriter) {
-    json.object { $0.fields(("step", step), ("host", host), ("batch", batch.unlessEmpty)) }
+    json.object { $0.fields(("step", step), ("host", host), ("delegate", target.delegate), ("batch", batch.unlessEmpty)) }
   }
 }
 

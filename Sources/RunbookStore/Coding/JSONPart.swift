@@ -56,9 +56,13 @@ extension String: JSONPart {
 }
 
 extension Target: JSONPart {
-  init?(_ json: JSONView, of key: StaticString) {
-    guard let target = json.isNull ? .local : json.string.map(Target.host) else { return nil }
-    self = target
+  init?(_ json: JSONView, of key: StaticString) throws(EventCodingError) {
+    if let target = json.isNull ? .local : json.string.map(Target.host) {
+      self = target
+    } else {
+      let json = try Fields(json, of: key)
+      self = try .delegated(json("host"), to: json("delegate"))
+    }
   }
   static var missing: Self? { .local }
 }

@@ -18,7 +18,9 @@ struct Timeline: Sendable {
 
     /// Work on one host can change another, which matters where nothing else ran there.
     func work(on host: Target) -> Set<Work> {
-      let own = work.filter { $0.task.target == host }
+      let own = work.filter {
+        $0.task.target.subject == host || $0.task.target.delegate.map(Target.host) == host
+      }
       return own.isEmpty ? work : own
     }
   }

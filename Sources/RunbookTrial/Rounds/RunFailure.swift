@@ -29,7 +29,7 @@ struct RunFailure: Sendable {
     for task in tasks.filter({ !tries.contains($0.id.step) })
       + tasks.filter({ tries.contains($0.id.step) })
     {
-      let place = task.id.host.map { " on " + $0 } ?? ""
+      let place = task.id.target.label.map { " on " + $0 } ?? ""
       if case .ended(.failed(let failure)) = task.undo {
         describe(task, "its rollback fails" + place, failure, isRollback: true, state, printed)
       } else if case .failed(let failure)? = task.outcome, !isRollback {

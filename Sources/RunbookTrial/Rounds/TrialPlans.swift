@@ -136,7 +136,9 @@ extension Step {
       path: path, name: name, group: group, condition: condition, when: when, user: user,
       onFailure: .continue,
       environment: environment, userEnvironment: userEnvironment, origin: origin)
-    (bare.isOnAnyHost, bare.delegate) = (isOnAnyHost, delegate)
+    (bare.isOnAnyHost, bare.delegate, bare.isDelegatedToEngine) = (
+      isOnAnyHost, delegate, isDelegatedToEngine
+    )
     var reader = bare
     reader.action = askedValue == nil ? nil : action
     reader.outputs = outputs.filter { $0.source != nil || askedValue != nil }

@@ -23,7 +23,7 @@ enum HistoryPage {
       }
       return """
         \(heading)<tr class="\(row.kind.rawValue)"><td class="time">\(clock.time(row.time))</td>\
-        <td>\(row.state.map { Markup.sign($0, words) }) \(step(of: row, state))</td><td>\(row.host ?? "")</td>\
+        <td>\(row.state.map { Markup.sign($0, words) }) \(step(of: row, state))</td><td>\(row.task.target.label ?? "")</td>\
         <td>\([undoing, row.note, by].filter { !$0.isEmpty }.joined(separator: ", "))\(details)</td>\
         <td class="time">\(row.duration.map(DurationText.of) ?? "")</td></tr>
         """
@@ -46,7 +46,7 @@ enum HistoryPage {
 
   private static func step(of row: HistoryRow, _ state: RunState) -> Markup {
     guard let path = row.step else { return "" }
-    let id = TaskID(path, on: row.host.map(Target.host) ?? .local, batch: row.batch)
+    let id = row.task
     let name = path + row.itemSuffix
     // A failed attempt keeps its page, also if a rewind has dropped its task.
     let attempt: AttemptState? = row.key.flatMap { state.attempts[$0] }

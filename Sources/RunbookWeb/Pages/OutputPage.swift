@@ -101,7 +101,7 @@ struct OutputPage {
       return "<li>\(Markup.sign(sign, words))<div><code>\(check.text)</code>\(printed)</div></li>"
     }
     let evidence: Markup = checks.isEmpty ? "" : "<ul class=\"signed\">\(checks)</ul>"
-    let host = id.host.map { words(" on ", " sur ") + $0 } ?? ""
+    let host = id.target.label.map { words(" on ", " sur ") + $0 } ?? ""
     return """
       \(RunHeader.markup(state, current: nil, words))
       <div class="heading" id="task"><h1>\(Markup.sign(shown, words)) \(step.title ?? step.name)\(host)\(state.itemSuffix([id]))</h1>

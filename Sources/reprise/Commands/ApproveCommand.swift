@@ -98,6 +98,7 @@ struct ApproveCommand: Command {
       return .done
     case .recorded:
       write(summary.id, asked.path, texts)
+      if deny, try await store.state(of: summary.id).needsCancelAfterDenial { return try await cancel(summary, store) }
       return try await explainRecorded(summary, store)
     case .changed where seen == nil: return try await answer(in: store, isRepeated: true)
     case .changed:
@@ -190,6 +191,18 @@ struct ApproveCommand: Command {
     }
     output.write(lines.rendered(style))
     return .done
+  }
+
+  /// Undoes the changes with `rollback at end or failure`, which no other process is there to do.
+  @MainActor private func cancel(_ summary: RunSummary, _ store: any RunStore) async throws -> ExitStatus {
+    let manner = try WatchedRun.Manner(
+      common: common, hosts: HostOptions.parse([]), driving: DrivingOptions.parse([]), confirmsAll: false, isJSON: json,
+      isQuiet: json)
+    guard let session = try await RunSession.end(summary.id, as: .cancelled, in: store, options: manner.driveOptions) else {
+      return .done
+    }
+    let status = try await WatchedRun(session: session, expected: [:]).drive(manner)
+    return try await store.state(of: summary.id).standingFailSafeChanges.isEmpty ? .done : status
   }
 
   @MainActor private func write(_ run: String, _ path: StepPath, _ texts: [String]) {

@@ -122,7 +122,7 @@ struct HistoryCommand: Command {
   private func filtered(_ rows: ArraySlice<HistoryRow>) -> [HistoryRow] {
     let name: TaskName? = step.map(TaskName.init)
     return rows.filter { row in
-      if let host, row.host != host { return false }
+      if let host, row.host != host, row.delegate != host { return false }
       guard let name else { return true }
       return row.step.map { name.fits(TaskID($0)) } ?? false
     }
@@ -163,7 +163,7 @@ private struct EventFilter {
       .confirmed(let id, _, _), .denied(let id, _, _), .doubtSettled(let id, _, _),
       .rollbackSkipped(let id, _), .answered(let id, _, _, _), .rediscovered(let id, _, _),
       .refreshed(let id, _), .roundBegun(let id, _), .questionAsked(let id, _), .taskReopened(let id, _),
-      .approvalLapsed(let id), .taskReinstated(let id), .checksRetried(let id, _):
+      .approvalLapsed(let id), .taskReinstated(let id), .taskLifted(let id), .checksRetried(let id, _):
       return (id.step, id.host)
     case .outputReceived(let key, _, _, _, _), .outputSkipped(let key, _, _, _, _, _),
       .probeAnswered(let key, _, _), .exchangeEnded(let key, _, _), .secretsSealed(let key, _):
@@ -181,7 +181,7 @@ private struct EventFilter {
     case .runStarted, .retired, .placesResolved, .runCopied, .backupsRemoved, .ownerTook, .ownerLeft, .runEnded, .cancelRequested, .closeRequested,
       .rewindStarted, .rewindEnded, .wentBack, .resultsKept, .locksTaken, .stopRequested, .overridden, .stepsWaived, .originalKept, .filesRead, .waitEnded,
       .scopeEntered, .scopeLeftOut, .groupResolved, .batchesFixed, .itemsFixed, .rollbackStarted,
-      .rollbackEnded, .rollbackHalted, .scopeReopened, .noReturnOverridden, .adopted:
+      .rollbackEnded, .rollbackHalted, .scopeReopened, .noReturnOverridden, .adopted, .endingBegan:
       return (nil, nil)
     }
   }

@@ -51,7 +51,7 @@ struct LogsCommand: Command {
       // A rewind drops tasks, but not their attempts.
       let known = Set(state.tasks.keys.filter(isWanted) + state.attempts.values.map(\.task).filter(isWanted))
       hasAction = (state.index.steps + state.removedSteps).allSatisfy { $0.path != known.first?.step || $0.action != nil }
-      if let host = name.host, state.binding.host(host) == nil {
+      if let host = name.host, state.binding.host(host) == nil, !state.tasks.keys.contains(where: { $0.target.label == host }) {
         throw CommandError.noSuchTask(
           task, run: summary.id, steps: state.binding.hosts.map { "\(name.step)@\($0.name)" })
       }

@@ -69,7 +69,7 @@ struct TrialOptions: ParsableArguments {
   /// Asks for consent if steps without hosts would change this machine, which nobody expects of a trial.
   func agree(to plan: Plan) throws(CommandError) {
     var steps: [StepPath] = []
-    plan.forEachStep { if $0.group == nil, $0.changesHost { steps.append($0.path) } }
+    plan.forEachStep { if $0.runsOnEngine, $0.changesHost { steps.append($0.path) } }
     if options.on == nil || steps.isEmpty || confirmsAll { return }
     let what =
       "\(plan.name) changes this machine too, several times: \(Words.list(steps, most: 12))"

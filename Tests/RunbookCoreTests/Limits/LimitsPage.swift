@@ -91,6 +91,7 @@ enum LimitsPage {
     only rollbacks start |
     | Concurrent SSH logins | \(Limits.logins), of which \(Limits.openSSHLogins) with `ssh`; one \
     per \(Limits.descriptorsPerLogin) file descriptors | queued |
+    | Concurrent tasks of a `step … for GROUP` on the engine's machine | \(Limits.tasksOnEngine) | queued |
     | Concurrent logins per sshd, jump host or ProxyCommand | \(Limits.loginsPerServer), below \
     sshd's default `MaxStartups`; proxied logins count for \(seconds: Limits.proxiedLoginSeconds) \
     | queued |

@@ -12,7 +12,7 @@ struct HostLedger: Codable, Sendable {
   private(set) var removedRows: [GroupID: Set<Host>] = [:]
   /// Steps that ran nowhere, and that an operator has chosen to do without.
   private(set) var waivedSteps: Set<MissedStep> = []
-  /// Where each delegated step has run. It outlives a step that an adoption removes.
+  /// Where those tasks of each delegated step have run that name no delegate. It outlives a step that an adoption removes.
   private(set) var sites: [StepPath: Target] = [:]
 
   mutating func waive(_ steps: some Sequence<MissedStep>) { waivedSteps.formUnion(steps) }

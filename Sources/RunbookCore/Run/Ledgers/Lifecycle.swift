@@ -1,6 +1,8 @@
 /// Whether a run has ended, is being cancelled, or is being retried.
 struct Lifecycle: Codable, Sendable {
   private(set) var outcome: RunOutcome?
+  /// Set while the run undoes its changes with `or failure`. An outcome outlives an owner that dies meanwhile.
+  private(set) var ending: RunEnding?
   /// The run has reached a final outcome before. Only a rollback of the whole run can reopen it.
   private(set) var hadEnded: Bool = false
   private(set) var cancelledBy: String?
@@ -24,8 +26,22 @@ struct Lifecycle: Codable, Sendable {
   /// Where the run was copied after its final outcome.
   private(set) var copiedTo: String?
 
+  private mutating func noteEnding(_ event: Event) {
+    switch event {
+    case .endingBegan(let new): ending = new
+    case .ownerTook: if case .stop? = ending { ending = nil }
+    // An operator has given the run another way to go.
+    case .runEnded, .cancelRequested, .closeRequested, .taskReopened, .checksRetried(_, .some),
+      .rollbackStarted,
+      .rewindStarted, .adopted, .scopeReopened, .hostAbandoned:
+      ending = nil
+    default: break
+    }
+  }
+
   mutating func apply(_ fact: Fact) {
     laterRunsConsent.apply(fact)
+    noteEnding(fact.event)
     switch fact.event {
     case .ownerTook(_, _, _, _, let isStandby):
       if isStandby, !isAnswered { isWithStandbys = true }

@@ -78,6 +78,7 @@ extension RunState {
     let isByHost = index.step(id.step)?.outputs.first { $0.name == output }?.isByHost ?? false
     return OutputSlot(
       step: id.step, name: output, host: isByHost ? id.host : nil,
+      delegate: id.target.delegate.flatMap { isSetByEachDelegate(output, of: id.step) ? $0 : nil },
       batch: isByHost ? itemBatch(of: id.instance) : id.batch)
   }
 
@@ -114,7 +115,7 @@ extension RunState {
       !reference.isByHost
       ? [nil] : reading.isList ? binding.hosts.map { Optional($0.name) } : [id.host]
     return hosts.compactMap { host in
-      let slots = slots(of: reference, host: host, at: id.instance)
+      let slots = slots(of: reference, host: host, at: id.instance, for: id)
       // The value may come from another alternative, in which the output is not secret.
       guard let known = slots.first(where: { secretWriters[$0] != nil || outputs[$0] != nil }),
         let writer = secretWriters[known]
@@ -127,7 +128,7 @@ extension RunState {
 extension OutputSlot {
   /// The id of this output's value in the secret vault.
   package var secretID: SecretID {
-    "output \(step) \(name)" + (host.map { "@" + $0 } ?? "")
+    "output \(step) \(name)" + (host.map { "@" + $0 } ?? "") + (delegate.map { " on " + $0 } ?? "")
       + batch.map { "#\($0)" }.joined()
   }
 }

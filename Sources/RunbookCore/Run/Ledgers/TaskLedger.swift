@@ -5,6 +5,8 @@ struct TaskLedger: Codable, Sendable {
   private(set) var previouslyExcluded: Set<TaskID> = []
   /// The temporary changes that a rollback has made again, and not taken back yet.
   private(set) var reinstated: Set<TaskID> = []
+  /// The temporary changes that were undone before their block's work was done, and have not been made again.
+  private(set) var lifted: Set<TaskID> = []
   /// The tasks in doubt, which saves scanning all tasks.
   private var inDoubt: Set<TaskID> = []
   private var ends: Int = 0
@@ -91,6 +93,8 @@ struct TaskLedger: Codable, Sendable {
       $0.wasCancelled = wasCancelled
       $0.earlierFailure = nil
     }
+    // A rollback that has made it again will take it back again.
+    if !lifted.isEmpty, outcome.isGood, !reinstated.contains(id) { lifted.remove(id) }
   }
 
   mutating func endRollback(
@@ -125,7 +129,17 @@ struct TaskLedger: Codable, Sendable {
   }
 
   /// The run goes forward inside them, and their blocks take them back.
-  mutating func endReinstatement() { reinstated = [] }
+  mutating func endReinstatement() {
+    lifted.subtract(reinstated.filter { tasks[$0]?.hasSucceeded == true })
+    reinstated = []
+  }
+
+  mutating func lift(_ id: TaskID) { lifted.insert(id) }
+
+  /// For a resume after the run has stopped: the rollbacks that failed then start again.
+  mutating func reopenLifts() {
+    for id in lifted where tasks[id]?.isUndoneBadly == true { update(id) { $0.undo = .none } }
+  }
 
   /// Unlike the plan alone, this knows of the files that a task wrote before an adoption replaced its action.
   func applies(after id: TaskID, in index: PlanIndex) -> [TaskID] {
@@ -146,6 +160,7 @@ struct TaskLedger: Codable, Sendable {
     inDoubt.subtract(ids)
     unfinished.subtract(ids)
     previouslyExcluded.subtract(ids)
+    lifted.subtract(ids)
     byBatch = byBatch.mapValues { $0.filter { !ids.contains($0) } }
     recountOpenWork()
   }
@@ -195,6 +210,7 @@ struct TaskLedger: Codable, Sendable {
     byBatch = byBatch.mapValues { $0.map { new($0) } }
     inDoubt = Set(inDoubt.map { new($0) })
     reinstated = Set(reinstated.map { new($0) })
+    lifted = Set(lifted.map { new($0) })
     previouslyExcluded = Set(previouslyExcluded.map { new($0) })
     recountOpenWork()
   }

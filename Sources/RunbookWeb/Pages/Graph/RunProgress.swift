@@ -56,7 +56,8 @@ struct RunProgress {
   private func tally(of step: Step, _ node: PlanIndex.Node, _ tasks: [TaskState]) -> Tally {
     let loops: [PlanIndex.Node] = state.index.loops[node.id]
     var tally: Tally = Tally(
-      isOfHosts: step.group != nil && loops.allSatisfy { $0.loop?.group == step.group })
+      isOfHosts: step.group != nil && state.delegates(of: step.path).count < 2
+        && loops.allSatisfy { $0.loop?.group == step.group })
     for task in tasks {
       let shown: ShownState = state.shown(task)
       tally.counts[shown, default: 0] += 1
@@ -104,8 +105,8 @@ struct RunProgress {
     guard isFixed, step.condition == nil else { return tally.expect(1, isExact: false) }
     let hosts: [String] = state.members(of: group, at: Instance(step.path, batch: batch))
     tally.expect(
-      hosts.count {
-        !Participation(of: TaskID(step.path, host: $0, batch: batch), in: state).isGone
+      state.targets(for: hosts.map(Target.host), at: Instance(step.path, batch: batch)).count {
+        !Participation(of: TaskID(step.path, on: $0, batch: batch), in: state).isGone
       })
   }
 }

@@ -34,7 +34,7 @@ struct FailureCards {
         (rows[position].row.actions, rows[position].row.hosts) = ([], [])
       }
       rows[position].row.actions.append(action)
-      if let host = action.task.host, !rows[position].row.hosts.contains(host) {
+      if let host = action.task.target.label, !rows[position].row.hosts.contains(host) {
         rows[position].row.hosts.append(host)
       }
     }
@@ -77,7 +77,7 @@ struct FailureCards {
   private func skipOption(_ row: FailureRow) -> Markup {
     guard row.isRollback else { return "" }
     let ids = (view.picture(of: row.step)?.tasks ?? [])
-      .filter { $0.isUndoneBadly && $0.id.host.map(row.hosts.contains) ?? true }.map(\.id)
+      .filter { $0.isUndoneBadly && $0.id.target.label.map(row.hosts.contains) ?? true }.map(\.id)
     let names = ids.count > 6 ? [row.step] : ids.map(\.description)
     return DecisionOption.list(names.map { .skipRollback(TaskName($0)) }, view)
   }

@@ -95,11 +95,9 @@ struct RunView {
   func place(of ids: [TaskID]) -> String {
     var seen: Set<String> = []
     let hosts = ids.compactMap(\.host).filter { seen.insert($0).inserted }
-    let delegate = ids.first.flatMap {
-      state.site(of: $0) == $0.target ? nil : state.site(of: $0).name
-    }
-    let lead = words(" on ", " sur ") + (delegate.map { $0 + words(" for ", " pour ") } ?? "")
-    return (hosts.isEmpty ? "" : lead + words.list(hosts, most: 4))
+    return
+      (state.delegation(ids, words)
+      ?? (hosts.isEmpty ? "" : words(" on ", " sur ") + words.list(hosts, most: 4)))
       + state.itemSuffix(ids)
   }
 

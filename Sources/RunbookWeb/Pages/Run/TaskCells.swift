@@ -53,7 +53,7 @@ struct TaskCells {
   }
 
   private func named(_ task: TaskState) -> Markup {
-    let name = (task.id.host ?? task.confirmedBy ?? "") + state.itemSuffix([task.id])
+    let name = (task.id.target.label ?? task.confirmedBy ?? "") + state.itemSuffix([task.id])
     return link(view.address(of: task), state.shown(task), "\(name) \(time(of: task))")
   }
 

@@ -1,0 +1,66 @@
+/// Queries about the changes with `rollback at end or failure`. `Lifting` undoes them, and makes them again.
+extension RunState {
+  /// Those that are or may be in effect, also because their rollback has failed or is unfinished.
+  package var standingFailSafeChanges: [TaskID] {
+    if index.undoneOnFailure.isEmpty { return [] }
+    return temporaryChanges.filter { index.undoneOnFailure.contains($0.step) && !isLeftBehind($0) }
+  }
+
+  /// A denial was recorded while no process drove the run, so it takes a cancel to undo those changes.
+  package var needsCancelAfterDenial: Bool {
+    owner.stopReason == .denied && ending == nil
+      && standingFailSafeChanges.contains { !rollbackLacksReason($0) }
+  }
+
+  /// Those that the run has undone early, and that a resume makes again.
+  package var liftedChanges: [TaskID] {
+    lifted.filter { id in
+      tasks[id].map { $0.isUndoneWell && $0.rollbackSkippedBy == nil } == true && !isUndone(id)
+        && !Participation(of: id, in: self).isGone
+    }.sorted { $0.description < $1.description }
+  }
+
+  /// The steps with an action or a rollback that may still be running.
+  package var placesAtWork: Set<Instance> {
+    let acting: [TaskID] = inFlight.compactMap { attempts[$0] }.filter {
+      $0.attempt.purpose == .rollback || index.step($0.task.step)?.changesHost != false
+    }.map(\.task)
+    let unknown: [TaskID] = doubts.filter(\.doubt.mayBeRunning).map(\.task) + survivors.map(\.task)
+    return Set((acting + unknown).filter { !isLeftBehind($0) }.map(\.instance))
+  }
+
+  /// Whether one of these steps needs the change.
+  package func isNeeded(_ change: TaskID, by places: Set<Instance>) -> Bool {
+    places.contains { index.isMade($0, inside: change.instance) }
+  }
+
+  /// Whether a cancel lets the attempt run. Only closing the run ends one that an earlier owner has started.
+  package func outlastsCancel(_ key: AttemptKey) -> Bool {
+    guard let attempt = attempts[key], attempt.attempt.purpose == .rollback else { return false }
+    return index.undoneOnFailure.contains(attempt.task.step)
+      && (closedBy == nil || key.hasSuffix(".\(owner.epoch)"))
+  }
+
+  /// The lifted changes that have to be made again before the task goes on.
+  func liftedChanges(around id: TaskID) -> [TaskID] {
+    if lifted.isEmpty { return [] }
+    return temporaryChanges(around: id, isUndoing: true).filter {
+      lifted.contains($0) && tasks[$0]?.rollbackSkippedBy == nil
+        && !Participation(of: $0, in: self).isGone
+    }
+  }
+
+  /// Whether the change's block has gone on after a failure, and has left work under the change to a resume.
+  mutating func awaitsRetry(under change: TaskID) -> Bool {
+    guard !outages().isEmpty, let node = index.node(of: change.step),
+      let block = surroundings(of: node, batch: change.batch).first(where: {
+        index[$0.parent].undoneAtEnd.contains(change.step)
+      }),
+      isUnfinished(block.scope, on: nil)
+    else { return false }
+    if isUnfinished(block.scope, on: change.host) { return true }
+    // It also serves the hosts that have no such change of their own.
+    let served: Set<String> = Set(steps[change.instance]?.hosts.compactMap(\.name) ?? [])
+    return !outage(in: block.scope).hosts.isSubset(of: served)
+  }
+}
