@@ -192,7 +192,7 @@ package struct ExchangeBuilder {
     }
     var exchange = Exchange(
       key: key, items: items, environment: environment, user: state.user(of: id),
-      directory: id.target == .local ? state.description?.localDirectory : nil)
+      directory: state.site(of: id) == .local ? state.description?.localDirectory : nil)
     exchange.dropUnreadValues()
     return exchange
   }

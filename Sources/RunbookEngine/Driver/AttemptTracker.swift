@@ -296,7 +296,7 @@ final class AttemptTracker {
       let isUndone =
         attempt.attempt.purpose == .forward && run.state.isUndone(attempt.task)
         && !run.state.reinstated.contains(attempt.task)
-      guard run.state.cancelledBy == nil, !isUndone else {
+      guard run.state.cancelledBy == nil || run.state.outlastsCancel(key), !isUndone else {
         let why = isUndone ? "undone before it started" : "cancelled before it started"
         return .take(.end(ExchangeEnd(verdict: .notStarted(why)), mayLackOutput: false))
       }
@@ -326,10 +326,14 @@ final class AttemptTracker {
       return .wait
     case .reattach:
       follower.state = .running
-      if run.state.cancelledBy != nil { run.afterCommit { self.cancel(key) } }
+      if run.state.cancelledBy != nil, !run.state.outlastsCancel(key) {
+        run.afterCommit { self.cancel(key) }
+      }
       return .wait
     case .waitForGroup:
-      if follower.state != .waitingForGroup, run.state.cancelledBy != nil {
+      if follower.state != .waitingForGroup, run.state.cancelledBy != nil,
+        !run.state.outlastsCancel(key)
+      {
         run.afterCommit { self.cancel(key) }
       }
       follower.state = .waitingForGroup

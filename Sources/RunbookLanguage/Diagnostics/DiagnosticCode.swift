@@ -527,7 +527,7 @@ extension DiagnosticCode {
     """,
     .delegation:
       """
-    `step drain on lb for web` has a task for each host of `web`, and runs them all on the one host of `lb`. \
+    `step drain on lb for web` runs on every host of `lb` for each host of `web`; without `on lb`, it runs on this machine. \
     The tasks run at the same time, so their action can't be one that edits a file: use `run`.
     """,
     .severalHosts:
