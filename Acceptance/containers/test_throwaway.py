@@ -201,3 +201,14 @@ def test_a_missing_image_or_podman_is_one_message(bench):
         (bench.home / "bin" / tool).symlink_to(shutil.which(tool))
     bench.variables["PATH"] = str(bench.home / "bin")
     assert "not installed" in bench.reprise(f"--image={IMAGE}", status=64)
+
+
+def test_delegated_steps_and_a_change_that_a_failure_undoes(bench):
+    bench.hosts(3)
+    steps = """
+      hosts lb is "web-2", "web-3"
+      hosts one is "web-1"
+      step silence for one { run `touch /srv/$host` rollback at end or failure anytime `rm -f /srv/$host` }
+      step drain on lb for one { run `touch /srv/$host` rollback anytime `rm -f /srv/$host` }
+    """
+    bench.test(steps, "--kills=0", status=0)

@@ -56,6 +56,17 @@ struct GeneratedEffectTests {
     }
   }
 
+  @Test(arguments: [.orFailure, .twoDelegates, .delegatedToEngine] as [EffectForm])
+  func keepTheirWordWith(_ form: EffectForm) async throws {
+    let seeds = stride(from: UInt64(2), to: .max, by: 3).lazy.filter {
+      EffectRunbook.draft(seed: $0).steps.contains { $0.has(form) }
+    }
+    for seed in seeds.prefix(12) {
+      let report = try await EffectTrial.run(seed: seed)
+      #expect(report.findings.isEmpty, "make soak-runs RUNS='effects 1 \(seed)'\n\(report)")
+    }
+  }
+
   @Test func runOnlyTheSelectedSteps() async throws {
     var narrowed = 0
     for seed in stride(from: UInt64(4), to: 300, by: 5) {

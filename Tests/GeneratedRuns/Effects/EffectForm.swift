@@ -11,6 +11,7 @@ package enum EffectForm: CaseIterable, Sendable {
   case retry, backsOff, timeout, rerunIfInterrupted, asUser, stepRollsBack, stepContinues
   case atEnd, noRollback, noReturn, partialRollback, rollbackCheck, cleansUp, undoneByBlock
   case anytime
+  case orFailure, twoDelegates, delegatedToEngine
   case stepApply, applyNeedsRoot
   case failsHalfway, failsAtOnce, slow, catchesCancel
   case rolling, batchSizes, parallelBatches, mayFail, mayFailShare, items, loopContinues
@@ -26,6 +27,8 @@ package enum EffectForm: CaseIterable, Sendable {
     .firstOf, .rollsBack, .continues, .phaseApply, .phaseWhen,
   ]
   static let ofSteps = Set(allCases).subtracting(ofRunbooks).subtracting(ofBlocks)
+  /// Each varies the one form that it needs.
+  static let variants: [Self] = [.orFailure, .twoDelegates, .delegatedToEngine]
   /// The steps that leave nothing on their hosts.
   static let idle: Set<Self> = [.looks, .confirms, .asks, .reboots, .reconnects]
 
@@ -35,7 +38,7 @@ package enum EffectForm: CaseIterable, Sendable {
       idle.union([.printedOutput, .fetchedOutput, .value, .file]),
       [.local, .onLeader, .onFiltered],
       [.local, .onAny], [.local, .onOneHost], [.local, .delegated], [.failsHalfway, .failsAtOnce],
-      [.mayFail, .mayFailShare],
+      [.mayFail, .mayFailShare], [.twoDelegates, .delegatedToEngine],
     ]
     + idle.union([
       .printedOutput, .fetchedOutput, .value, .file, .atEnd, .noRollback, .noReturn,
@@ -47,13 +50,15 @@ package enum EffectForm: CaseIterable, Sendable {
     }
 
   /// The forms without which it means nothing.
-  private var needs: Set<Self> {
+  var needs: Set<Self> {
     switch self {
     case .stepApply, .phaseApply, .applyNeedsRoot: [.file]
     case .lastingOutput, .freshOutput, .agreedOutput, .cleansUp: [.looks]
     case .defaultOutput, .secretOutput, .ownOutputCheck: [.fetchedOutput]
     case .batchSizes, .parallelBatches, .mayFail, .mayFailShare: [.rolling]
     case .asks: [.local]
+    case .orFailure: [.atEnd]
+    case .twoDelegates, .delegatedToEngine: [.delegated]
     case .loopContinues: [.items]
     case .after: [.parallel]
     case .catchesCancel: [.slow]

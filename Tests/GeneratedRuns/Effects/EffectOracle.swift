@@ -17,6 +17,8 @@ struct EffectOracle {
     var skipped: Set<StepPath> = []
     /// These have had more than one attempt, or one that failed. So an output that their rollback reads may be unknown.
     var troubled: [TaskID] = []
+    /// The last command had a `--limit`.
+    var isLimited = false
   }
 
   private let runbook: EffectRunbook
@@ -65,6 +67,17 @@ struct EffectOracle {
       + runbook.steps.flatMap { remains(at: sites(of: $0)) + notLoaded($0) }
   }
 
+  /// After a failure, a change with `or failure` is gone, or the run says why it is not.
+  var afterSetback: [String] {
+    let exposed = changed.exposed.map(\.task)
+    let all = runbook.steps.filter { $0.has(.orFailure) }.flatMap(sites)
+    return remains(at: all.filter { !exposed.contains(where: $0.isOf) })
+      + changed.exposed.filter {
+        $0.why.english == "the run has stopped without undoing it" && !past.isLimited
+      }
+      .map { "\($0.task) is still in effect, for no reason" }
+  }
+
   /// Naming a task excuses it, so the run must not name one that it could have undone.
   private var needlessNames: [String] {
     func has(_ path: StepPath, _ forms: EffectForm...) -> Bool {
@@ -102,6 +115,7 @@ struct EffectOracle {
     let items: [String?] = step.has(.items) ? EffectRunbook.items : [nil]
     let places = step.has(.local) && !step.has(.rolling) ? ["local"] : hosts
     return items.flatMap { item in places.map { Site(step: step.id, host: $0, item: item) } }
+      .flatMap(step.delegates)
   }
 
   private func isReplaced(_ site: Site) -> Bool {
@@ -173,5 +187,6 @@ struct EffectOracle {
 extension Site {
   fileprivate func isOf(_ task: TaskID) -> Bool {
     task.step.hasSuffix("/s\(step)") && task.host ?? host == host
+      && task.target.delegate ?? delegate == delegate
   }
 }

@@ -39,7 +39,8 @@ extension EffectRunbook {
       """,
       "hosts.tsv": "name\taddress\tport\trole\n"
         + zip(Self.hosts, setting.ports).map { "\($0)\t127.0.0.1\t\($1)\tdb\n" }.joined()
-        + (has(.delegated) ? "lb\t127.0.0.1\t22\tlb\n" : ""),
+        + (has(.delegated) ? "lb\t127.0.0.1\t22\tlb\n" : "")
+        + (has(.twoDelegates) ? "lb2\t127.0.0.1\t22\tlb\n" : ""),
     ]
     for step in steps where step.has(.inPart) {
       files["parts/u\(step.id).runbook"] = step.part(setting)
@@ -82,6 +83,7 @@ extension EffectRunbook {
       "input tag = \"\(tag)\"",
       "hosts g\(has(.dispensable) ? " dispensable" : "") where role == \"db\"",
       has(.delegated) ? "hosts lb is \"lb\"" : nil,
+      has(.twoDelegates) ? "hosts lbs where role == \"lb\"" : nil,
       has(.runRollsBack) ? "on failure rollback" : nil,
       has(.runContinues) ? "on failure continue" : nil,
       has(.lock)

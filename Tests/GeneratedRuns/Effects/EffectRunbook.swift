@@ -55,14 +55,14 @@ package struct EffectRunbook: Sendable {
   }
 
   package init(seed: UInt64, without excluded: Set<EffectForm> = []) {
-    var drawing = Drawing(choices: Choices(scrambling: seed), excluded: excluded)
+    var drawing = Drawing(choices: Choices(scrambling: seed), excluded: excluded, seed: seed)
     // Forms that are legal in pairs may still not go together.
     repeat { blocks = drawing.blocks() } while (try? compile()) == nil
   }
 
   /// The first draw of the seed, which is its runbook if it compiles.
   package static func draft(seed: UInt64) -> EffectRunbook {
-    var drawing = Drawing(choices: Choices(scrambling: seed), excluded: [])
+    var drawing = Drawing(choices: Choices(scrambling: seed), excluded: [], seed: seed)
     var runbook = EffectRunbook([])
     runbook.blocks = drawing.blocks()
     return runbook
@@ -82,6 +82,7 @@ package struct EffectRunbook: Sendable {
 private struct Drawing {
   var choices: Choices
   let excluded: Set<EffectForm>
+  let seed: UInt64
 
   mutating func blocks() -> [[EffectRunbook.Step]] {
     let common = add(EffectForm.ofRunbooks, to: [], oneIn: 10)
@@ -98,8 +99,13 @@ private struct Drawing {
       blocks.append(block)
     }
     var choices = choices
-    return offering(
+    blocks = offering(
       .anytime, oneIn: 4, to: offering(.undoneByBlock, oneIn: 2, to: blocks, &choices), &choices)
+    // The other seeds keep their runbooks, since tests name some of them.
+    for form in EffectForm.variants where seed % 3 == 2 {
+      blocks = offering(form, oneIn: form == .twoDelegates ? 2 : 1, to: blocks, &choices)
+    }
+    return blocks
   }
 
   /// Few steps can have such a form, so it is offered to each of them.
@@ -112,6 +118,7 @@ private struct Drawing {
       block.map { step in
         var step = step
         if choices.chance(1, in: oneIn), !excluded.contains(form),
+          step.forms.isSuperset(of: form.needs),
           step.forms.allSatisfy(form.isLegal)
         {
           step.forms.insert(form)
@@ -132,7 +139,8 @@ private struct Drawing {
     var drawn = add(quiet, to: around, oneIn: 40)
     drawn = add(frequent, to: drawn, oneIn: 6)
     drawn = add(
-      EffectForm.ofSteps.subtracting(quiet).subtracting([.undoneByBlock, .anytime]), to: drawn,
+      EffectForm.ofSteps.subtracting(quiet).subtracting(
+        [.undoneByBlock, .anytime] + EffectForm.variants), to: drawn,
       oneIn: choices.pick(5, 8, 12))
     let forms = EffectForm.completed(drawn)
     let fails = forms.contains(.failsHalfway) || forms.contains(.failsAtOnce)

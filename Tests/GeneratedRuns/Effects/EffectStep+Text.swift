@@ -40,15 +40,19 @@ extension EffectRunbook.Step {
   private var object: String { makesItsOwnName ? "$o\(id)" : "$tag" }
   private var leader: String { has(.readsLeader) ? " $leader" : "" }
 
+  private var delegates: String? {
+    has(.twoDelegates) ? "lbs" : has(.delegated) && !has(.delegatedToEngine) ? "lb" : nil
+  }
+
   private var place: String {
     has(.local)
       ? ""
-      : " on \(has(.onAny) ? "any " : "")\(has(.delegated) ? "lb for " : "")\(group)\(has(.onOneHost) ? " where host == \"db2\"" : "")"
+      : " \(has(.delegatedToEngine) ? "" : "on ")\(has(.onAny) ? "any " : "")\(delegates.map { $0 + " " } ?? "")\(has(.delegated) ? "for " : "")\(group)\(has(.onOneHost) ? " where host == \"db2\"" : "")"
   }
 
   private var parameters: [(name: String, type: String)] {
     [("g", ": hosts"), ("tag", "")] + (group == "g" ? [] : [(group, ": hosts")])
-      + (has(.delegated) ? [("lb", ": hosts")] : [])
+      + (delegates.map { [($0, ": hosts")] } ?? [])
       + (has(.items) ? [("item", "")] : []) + (has(.readsLeader) ? [("leader", "")] : [])
   }
 
@@ -112,7 +116,9 @@ extension EffectRunbook.Step {
       .atEnd, .partialRollback, .rollbackCheck, .cleansUp,
     ])
     guard isSpelledOut || !isIdle && !has(.file) && refusals == [nil, nil] else { return refusals }
-    let head = (has(.atEnd) ? "rollback at end" : "rollback") + (has(.anytime) ? " anytime" : "")
+    let head =
+      (has(.atEnd) ? "rollback at end" : "rollback") + (has(.orFailure) ? " or failure" : "")
+      + (has(.anytime) ? " anytime" : "")
     let code: String? =
       if has(.partialRollback) {
         "`keep \(id) \(object) $reprise_partly`"

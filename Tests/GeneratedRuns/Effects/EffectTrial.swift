@@ -245,6 +245,12 @@ package struct EffectTrial {
     report.story +=
       try ["$ \(command)"]
       + (venue.takeLog() + ["→ \(state.map(Self.end) ?? "")"]).map { "    " + $0 }
+    if let state, runbook.has(.orFailure),
+      state.outcome.map({ !$0.isFinal }) ?? (state.owner.stopReason?.isSetback == true)
+    {
+      past.isLimited = state.owner.only != nil
+      report.findings += EffectOracle(runbook, try venue.aftermath(), state, past).afterSetback
+    }
     guard let state, let outcome = state.outcome, outcome.isFinal else { return }
     past.doubted = state.attempts.values.filter(\.wasInDoubt).map(\.task)
     past.troubled = state.attempts.values.filter {

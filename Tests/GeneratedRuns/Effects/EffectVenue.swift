@@ -25,6 +25,8 @@ package struct Site: Hashable, Sendable, CustomStringConvertible {
   /// For a local step, the host of its batch, or `local`.
   package var host: String
   package var item: String?
+  /// Only for a step with two delegates.
+  var delegate: String?
 
   package init(step: Int, host: String, item: String?) {
     self.step = step
@@ -32,7 +34,9 @@ package struct Site: Hashable, Sendable, CustomStringConvertible {
     self.item = item
   }
 
-  package var description: String { "s\(step) on \(host)\(item.map { " for " + $0 } ?? "")" }
+  package var description: String {
+    "s\(step) on \(host)\(delegate.map { "@" + $0 } ?? "")\(item.map { " for " + $0 } ?? "")"
+  }
 }
 
 /// What the hosts look like. The engine has no part in reporting it.

@@ -25,6 +25,8 @@ final class ModelledHosts: Sendable {
     /// Names for which an action has started, whether or not it made them.
     var attempted: [Site: Set<String>] = [:]
     var wrongUndos: Set<Site> = []
+    /// The actions that have started without the change with `or failure` that precedes them in their block.
+    var unprotected: [String] = []
     var isOpen = false
     var hasGrantedRights = false
     var leader = "db1"
@@ -45,7 +47,7 @@ final class ModelledHosts: Sendable {
         unchecked, replaced, tidied, wrongUndos
       )
       (all.unfinished, all.surprises) = (
-        witness.unfinished(in: runbook, accepted: accepted), witness.findings
+        witness.unfinished(in: runbook, accepted: accepted), witness.findings + unprotected
       )
       return all
     }
@@ -60,9 +62,28 @@ final class ModelledHosts: Sendable {
       deeds.append(.action(site, tag: tag))
       guard let first = runbook.blocks.first(where: { $0.contains { $0.id == site.step } })?[0]
       else { return }
+      if first.has(.orFailure), first.id != site.step, let step = runbook.step(site.step),
+        isSure(first, before: step)
+      {
+        let sites = first.delegates(of: Site(step: first.id, host: site.host, item: site.item))
+        unprotected += sites.filter { !isChanged($0) }.map {
+          "the action of \(site) has started without the change of \($0)"
+        }
+      }
       replaced = replaced.filter {
         $0.step != first.id || $0.item != site.item || first.has(.rolling) && $0.host != site.host
       }
+    }
+
+    /// Whether the first step has to be in effect on each host on which the second acts.
+    private func isSure(_ first: EffectRunbook.Step, before step: EffectRunbook.Step) -> Bool {
+      let elsewhere: Set<EffectForm> = [.local, .onAny, .onLeader, .onFiltered]
+      let optional: Set<EffectForm> = [
+        .onOneHost, .when, .unlessExpression, .stepContinues, .parallel,
+      ]
+      return !first.isIdle && first.forms.isDisjoint(with: elsewhere.union(optional))
+        && step.forms.isDisjoint(with: elsewhere)
+        && !runbook.omitted.contains(first.id) && !accepted.contains(first.id)
     }
 
     /// Counts an execution, and returns its number.
@@ -242,8 +263,21 @@ final class ModelledHosts: Sendable {
 extension Site {
   init(of step: EffectRunbook.Step, _ call: SimulatedFleet.Call) {
     let host =
-      call.host == "local" && step.has(.rolling)
-      ? call.values["g"] : step.has(.delegated) ? call.values["host"] : nil
+      step.has(.delegated)
+      ? call.values["host"] : call.host == "local" && step.has(.rolling) ? call.values["g"] : nil
     self.init(step: step.id, host: host ?? call.host, item: call.values["item"])
+    if step.has(.twoDelegates) { delegate = call.values["reprise_delegate"] }
+  }
+}
+
+extension EffectRunbook.Step {
+  /// The site on each of the step's delegates, or else the site itself.
+  func delegates(of site: Site) -> [Site] {
+    guard has(.twoDelegates) else { return [site] }
+    return ["lb", "lb2"].map { delegate in
+      var site = site
+      site.delegate = delegate
+      return site
+    }
   }
 }
