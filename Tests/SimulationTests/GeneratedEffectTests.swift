@@ -58,10 +58,12 @@ struct GeneratedEffectTests {
 
   @Test(arguments: [.orFailure, .twoDelegates, .delegatedToEngine] as [EffectForm])
   func keepTheirWordWith(_ form: EffectForm) async throws {
-    let seeds = stride(from: UInt64(2), to: .max, by: 3).lazy.filter {
+    let seeds = stride(from: UInt64(2), to: 3000, by: 3).lazy.filter {
       EffectRunbook.draft(seed: $0).steps.contains { $0.has(form) }
     }
-    for seed in seeds.prefix(12) {
+    let chosen = Array(seeds.prefix(12))
+    #expect(chosen.count == 12)
+    for seed in chosen {
       let report = try await EffectTrial.run(seed: seed)
       #expect(report.findings.isEmpty, "make soak-runs RUNS='effects 1 \(seed)'\n\(report)")
     }

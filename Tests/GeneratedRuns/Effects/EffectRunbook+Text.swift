@@ -82,7 +82,7 @@ extension EffectRunbook {
     let head: [String?] = [
       "input tag = \"\(tag)\"",
       "hosts g\(has(.dispensable) ? " dispensable" : "") where role == \"db\"",
-      has(.delegated) ? "hosts lb is \"lb\"" : nil,
+      steps.contains { $0.delegateGroup == "lb" } ? "hosts lb is \"lb\"" : nil,
       has(.twoDelegates) ? "hosts lbs where role == \"lb\"" : nil,
       has(.runRollsBack) ? "on failure rollback" : nil,
       has(.runContinues) ? "on failure continue" : nil,

@@ -40,19 +40,20 @@ extension EffectRunbook.Step {
   private var object: String { makesItsOwnName ? "$o\(id)" : "$tag" }
   private var leader: String { has(.readsLeader) ? " $leader" : "" }
 
-  private var delegates: String? {
+  /// The group that runs it for others.
+  var delegateGroup: String? {
     has(.twoDelegates) ? "lbs" : has(.delegated) && !has(.delegatedToEngine) ? "lb" : nil
   }
 
   private var place: String {
     has(.local)
       ? ""
-      : " \(has(.delegatedToEngine) ? "" : "on ")\(has(.onAny) ? "any " : "")\(delegates.map { $0 + " " } ?? "")\(has(.delegated) ? "for " : "")\(group)\(has(.onOneHost) ? " where host == \"db2\"" : "")"
+      : " \(has(.delegatedToEngine) ? "" : "on ")\(has(.onAny) ? "any " : "")\(delegateGroup.map { $0 + " " } ?? "")\(has(.delegated) ? "for " : "")\(group)\(has(.onOneHost) ? " where host == \"db2\"" : "")"
   }
 
   private var parameters: [(name: String, type: String)] {
     [("g", ": hosts"), ("tag", "")] + (group == "g" ? [] : [(group, ": hosts")])
-      + (delegates.map { [($0, ": hosts")] } ?? [])
+      + (delegateGroup.map { [($0, ": hosts")] } ?? [])
       + (has(.items) ? [("item", "")] : []) + (has(.readsLeader) ? [("leader", "")] : [])
   }
 
