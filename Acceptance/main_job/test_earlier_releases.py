@@ -166,3 +166,19 @@ def test_a_stored_note_lock_and_edited_version_resume_and_roll_back(desk):
     assert (top / "live/rules").read_text() == "allow\ndeny\n"
     desk.reprise("rollback", "work", "--yes", state)
     subprocess.run(["diff", "-r", top / "before", top / "live"], check=True)
+
+
+def test_a_stored_deployment_renders_its_stored_template(desk):
+    load(desk, "deployment/2.0.sqlite")
+    restore_supervisor_directory(desk, "work")
+    # Its local step starts there. Neither the template nor the inventory is needed.
+    directory = Path("/tmp/reprise-deployment-run")
+    directory.mkdir(exist_ok=True)
+    desk.test.addCleanup(directory.rmdir)
+    desk.environment["STORED_TOKEN"] = "a stored token"
+    (desk.directory / "ready").touch()
+    desk.reprise("resume", "work")
+    assert (desk.directory / "lb-2.conf").read_text() == "[80, 443] a stored token web-1=20\n"
+    assert not (desk.directory / "web-1.granted").exists()
+    undone = desk.history("rollback", "step", "delegate")
+    assert {("drain", "lb-1"), ("drain", "lb-2"), ("grant", None)} == set(undone)

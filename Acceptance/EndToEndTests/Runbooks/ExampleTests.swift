@@ -96,10 +96,15 @@ struct ExampleTests {
   func aReleaseIsServedAndTakenBack() async throws {
     let machines = try #require(Machines.current)
     try machines.makeRelease()
+    try machines.site.write("runbooks/console-password", "it's #open\n")
+    let configuration = try machines.on("lb-01", "cat /etc/haproxy/haproxy.cfg")
     try await machines.runKilled(
       "release", "--input", "version=2.0", at: "▶ released/switch on web-01")
     #expect(try machines.versions() == ["2.0", "2.0"])
+    let console = "curl -fsS -u \"admin:it's #open\" '\(machines.address("lb-01")):8406/;csv' | grep -c ^web,web-"
+    #expect(try machines.on("lb-01", console) == "2\n")
     try await machines.rollBack("release")
+    #expect(try machines.on("lb-01", "cat /etc/haproxy/haproxy.cfg") == configuration)
     #expect(try machines.versions() == ["1.0", "1.0"])
     #expect(try machines.on("web-01", "ls /srv/app") == "1.0\ncurrent\n")
   }
