@@ -15,6 +15,10 @@ folded: >
   {{ base }}
 enabled: "yes"
 nothing:
+ports: {443: https, 80: http}
+next: "{{ zones.west + 1 }}"
+half: [1, "{{ nope }}"]
+ssl_private_key: /etc/ssl/private/site.key
 """
 
 TEMPLATE = r"""#jinja2: lstrip_blocks: True
@@ -35,6 +39,9 @@ first:
 {{ hostvars['web-b'].base }} {{ missing.deep.er | default('none') }} {{ vars['enabled'] }}
 {{ '1.10' is version('1.9', '>') }} {{ 60 | random(seed=inventory_hostname) }} {{ range(3) }}
 {{ [{'a': 1}, {'a': 1}] | unique }} {{ zones | dict2items | first }} {{ 'ip' in hostvars['web-a'] }}
+{{ ports[80] }} {{ 443 in ports }} {{ ports | to_yaml }} {{ next | to_json }} {{ half | default('none') }}
+{{ ssl_private_key }} {{ ansible_host }} {{ hostvars[inventory_hostname]['ip'] }}
+{{ groups.web | map('extract', hostvars) | map(attribute='zones.east', default='none') | list }}
 {% include 'part.j2' %}
 
 {% if true %}last{% endif %}
@@ -61,7 +68,7 @@ def project(desk):
         "templates/app.j2": TEMPLATE,
         "templates/macros.j2": "{% macro pair(a, b) %}{{ a }}={{ b }} on {{ ip }}{% endmacro %}\n",
         "templates/part.j2": "part of {{ inventory_hostname }}\n",
-        "ansible.cfg": "[defaults]\nvault_password_file = password\n",
+        "ansible.cfg": "[defaults]\nvault_password_file = password\nansible_managed = Hands off\n",
         "password": "sesame\n",
     }
     for name, text in files.items():
@@ -86,10 +93,24 @@ def test_the_bytes_are_the_same(desk, project):
     assert (desk.directory / "web-a.ours").read_text() == (desk.directory / "theirs").read_text()
 
 
-def test_a_variable_of_an_encrypted_file_is_not_stored(desk, project):
-    (project / "group_vars/web.yml").write_text("dsn: postgres://app:hunter22@db\n")
-    ansible(desk, "ansible-vault", "encrypt", "group_vars/web.yml")
+@pytest.mark.parametrize(
+    ("file", "text"),
+    [
+        ("group_vars/web.yml", "dsn: hunter22\n"),
+        ("hosts.ini", INVENTORY + "dsn=hunter22\n"),
+        (
+            "hosts.yml",
+            "all: {children: {web: {hosts: {a: {dsn: hunter22, ansible_connection: local}}}}}",
+        ),
+    ],
+)
+def test_a_variable_of_an_encrypted_file_is_not_stored(desk, project, file, text):
+    (project / file).write_text(text)
+    ansible(desk, "ansible-vault", "encrypt", file)
+    inventory = "--inventory=runbooks/" + (file if file.startswith("hosts") else "hosts.ini")
     (project / "templates/app.j2").write_text("{{ dsn }}")
-    assert "declare `secret dsn`" in " ".join(desk.reprise("run", "work", status=1).split())
+    assert "declare `secret dsn`" in " ".join(
+        desk.reprise("run", "work", inventory, status=1).split()
+    )
     files = [file for file in (desk.directory / "state").iterdir() if file.is_file()]
     assert files and not any(b"hunter22" in file.read_bytes() for file in files)

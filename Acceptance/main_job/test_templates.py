@@ -65,6 +65,33 @@ server {{ name }} weight {{ hostvars[name].weight }} at {{ hostvars[name].own }}
     assert written(desk, "web-2") == f"web-2 ['web'] 5 a+b 120\n{servers}/web-2 of 3\n"
 
 
+def test_an_output_stands_for_a_fact(desk):
+    template = "{{ ansible_facts.os }} {{ hostvars['web-2'].ansible_facts['os'] }}"
+    site(desk, template, 'step find on web { output ansible_os from `echo "of $host"` }')
+    desk.run()
+    assert written(desk) == "of web-1 of web-2"
+
+
+def test_an_output_hides_a_variable_only_on_its_hosts(desk):
+    template = "{% for name in groups.all %}{{ hostvars[name].role }} {% endfor %}"
+    site(desk, template, "step find on web { output role from `echo new` }")
+    desk.run()
+    assert written(desk) == "new new lb "
+
+
+def test_the_output_of_a_later_batch_is_not_passed_over(desk):
+    template = "{% for name in groups.web %}{{ hostvars[name].ip | default('') }}{% endfor %}"
+    site(desk, template, "rolling web by 1 { step find on web { output ip from `echo 1` }", "}")
+    assert "web-2 has no value" in " ".join(desk.reprise("run", "work", status=1).split())
+
+
+def test_a_host_reads_its_own_output_under_a_limit(desk):
+    template = "{{ hostvars[inventory_hostname]['ip'] }}"
+    site(desk, template, "step find on web { output ip from `echo 1` }")
+    desk.run("--limit=web-1")
+    assert written(desk) == "1"
+
+
 def test_a_limit_takes_no_host_from_a_list(desk):
     site(desk, "{% for name in groups.web %}{{ hostvars[name].weight }}{% endfor %}")
     desk.run("--limit=web-1")
@@ -80,7 +107,9 @@ def test_lists_mappings_and_templates_of_an_ansible_inventory(desk):
         "literal": {"__ansible_unsafe": "{{ base }}"},
         "version": "the inventory's",
     }
-    template = "{% for p in all_pools %}{{ p.name }}={{ p.size }};{% endfor %}{{ peer }}{{ literal }}"
+    template = (
+        "{% for p in all_pools %}{{ p.name }}={{ p.size }};{% endfor %}{{ peer }}{{ literal }}"
+    )
     before = 'input version = "v2"\nstep use { check `test -n "$version"` }'
     site(desk, template + "{{ groups.web }}", before, hosts=ansible(**variables))
     desk.run()
@@ -88,7 +117,9 @@ def test_lists_mappings_and_templates_of_an_ansible_inventory(desk):
 
 
 def test_one_host_s_changes_to_a_list_do_not_reach_the_next(desk):
-    template = "{% set _ = seen.append(1) %}{% set _ = groups.web.append(1) %}{{ seen + groups.web }}"
+    template = (
+        "{% set _ = seen.append(1) %}{% set _ = groups.web.append(1) %}{{ seen + groups.web }}"
+    )
     site(desk, template, hosts=ansible(seen=[]))
     desk.run()
     assert written(desk) == written(desk, "web-2") == "[1, 'web-2', 'web-1', 1]"
@@ -97,7 +128,13 @@ def test_one_host_s_changes_to_a_list_do_not_reach_the_next(desk):
 def test_inputs_outputs_and_cells_are_never_evaluated(desk):
     before = "input given: string\nstep find on web { output found from `echo '{{ 7 * 7 }}'` }"
     hosts = LOCAL + "web-1,local,web,{{ 3 * 3 }}\n"
-    site(desk, "{{ given }} {{ found }} {{ hostvars['web-1'].found }} {{ weight }}", before, "", hosts)
+    site(
+        desk,
+        "{{ given }} {{ found }} {{ hostvars['web-1'].found }} {{ weight }}",
+        before,
+        "",
+        hosts,
+    )
     desk.run("--input=given={{ 5 * 5 }}")
     assert written(desk) == "{{ 5 * 5 }} {{ 7 * 7 }} {{ 7 * 7 }} {{ 3 * 3 }}"
 
@@ -109,7 +146,12 @@ def test_inputs_outputs_and_cells_are_never_evaluated(desk):
         ("{{ [nowhere] }}", "'nowhere' is undefined"),
         ("{{ hostvars['web-2'].nowhere }}", "`nowhere` is undefined for web-2"),
         ("{{ hostvars['web-9'].ip }}", "no host `web-9`"),
-        ("{{ ansible_memtotal_mb | default(1) }}", "`ansible_memtotal_mb` is one of Ansible's facts"),
+        (
+            "{{ ansible_memtotal_mb | default(1) }}",
+            "`ansible_memtotal_mb` is one of Ansible's facts",
+        ),
+        ("{{ ansible_facts.os_family | d('x') }}", "`output ansible_os_family`"),
+        ("{{ [vars] | map(attribute='ansible_eth0', default=1) }}", "`ansible_eth0` is one of"),
         ("{{ role_path is defined }}", "`role_path` is not supported"),
         ("{{ hostvars['web-1'][word] | default(1) }}", "add `with ip`"),
         ("{{ circle }}", "`circle` refers to itself"),
@@ -146,7 +188,9 @@ def test_check_finds_a_mistake_with_its_line(desk, template, problem):
 
 def test_a_file_that_windows_saved_gives_the_same_result(desk):
     site(desk, "")
-    (desk.runbooks / "app.j2").write_text("é\n{% if 1 %}\nb\n{% endif %}\n", "utf-16", newline="\r\n")
+    (desk.runbooks / "app.j2").write_text(
+        "é\n{% if 1 %}\nb\n{% endif %}\n", "utf-16", newline="\r\n"
+    )
     desk.run()
     assert written(desk) == "é\nb\n"
 
@@ -154,7 +198,9 @@ def test_a_file_that_windows_saved_gives_the_same_result(desk):
 @pytest.mark.parametrize("secret", ["", "{{ token }}"])
 def test_a_large_result_arrives_whole(desk, secret):
     [host] = desk.add_hosts("db-1")
-    (desk.runbooks / "app.j2").write_text("{% for n in range(50000) %}é'{{ n }}\n{% endfor %}" + secret)
+    (desk.runbooks / "app.j2").write_text(
+        "{% for n in range(50000) %}é'{{ n }}\n{% endfor %}" + secret
+    )
     write = 'step put on db { write "~/app.conf" { content from template "app.j2" } }'
     desk.write_steps((TOKEN if secret else "") + write)
     desk.run()
@@ -197,10 +243,11 @@ def test_a_preview_hides_what_a_filter_makes_of_a_secret(desk):
     assert "+plain" in preview and SECRET.upper() not in preview and SECRET[::-1] not in preview
 
 
-def test_a_message_does_not_quote_a_secret(desk):
-    site(desk, "{{ groups[token] }}", TOKEN)
+@pytest.mark.parametrize("key", ["token", "token | upper"])
+def test_a_message_does_not_quote_a_secret(desk, key):
+    site(desk, "{{ groups[%s] }}" % key, TOKEN)
     screens = desk.reprise("plan", "work", status=None) + desk.reprise("run", "work", status=1)
-    assert "app.j2:1" in screens and SECRET not in screens + stored(desk)
+    assert "app.j2:1" in screens and SECRET not in (screens + stored(desk)).lower()
 
 
 def test_a_secret_output_can_be_written_after_a_resume(desk):
@@ -217,6 +264,9 @@ def test_a_secret_output_can_be_written_after_a_resume(desk):
     [
         {"db": {"user": "app", "password": "hunter22"}},
         {"db": {"user": "app", "password": "{{ kept }}"}, "kept": "hunter22"},
+        {"db": {"user": "app", "password": "{{ kept.db | trim }}"}, "kept": {"db": "hunter22"}},
+        {"db": {"user": "app", "password": "{{ unset | default('hunter22') }}"}},
+        {"db": {"user": "app", "url": "postgres://app:hunter22@db/", "password": "none given"}},
         {"db": {"user": "app", "password": {"__ansible_vault": "hunter22"}}},
     ],
 )

@@ -10,7 +10,9 @@ struct Exclusions {
   }
 
   /// In a worktree or a submodule, `.git` is a file.
-  private static let versionControl: [String] = [".git", ".hg/", ".svn/", ".bzr/", ".jj/", ".pijul/", "_darcs/", "CVS/"]
+  private static let versionControl: [String] = [
+    ".git", ".hg/", ".svn/", ".bzr/", ".jj/", ".pijul/", "_darcs/", "CVS/",
+  ]
 
   private let rules: [Rule]
 
@@ -27,15 +29,22 @@ struct Exclusions {
 
   /// - Parameter path: relative to the uploaded directory.
   func contain(_ path: String, isDirectory: Bool) -> Bool {
-    let names: [String] = path.utf8.split(separator: UInt8(ascii: "/")).map { String(Substring($0)) }
-    let rule: Rule? = rules.last { (isDirectory || !$0.isForDirectories) && Self.match($0.components[...], names[...]) }
+    let names: [String] = path.utf8.split(separator: UInt8(ascii: "/")).map {
+      String(Substring($0))
+    }
+    let rule: Rule? = rules.last {
+      (isDirectory || !$0.isForDirectories) && Self.match($0.components[...], names[...])
+    }
     return rule?.keeps == false
   }
 
   private static func match(_ pattern: ArraySlice<String>, _ names: ArraySlice<String>) -> Bool {
-    guard let first = pattern.first, let name = names.first else { return pattern.isEmpty && names.isEmpty }
+    guard let first = pattern.first, let name = names.first else {
+      return pattern.isEmpty && names.isEmpty
+    }
     if first == "**" {
-      return pattern.count == 1 || names.indices.contains { match(pattern.dropFirst(), names[$0...]) }
+      return pattern.count == 1
+        || names.indices.contains { match(pattern.dropFirst(), names[$0...]) }
     }
     return fnmatch(first, name, 0) == 0 && match(pattern.dropFirst(), names.dropFirst())
   }

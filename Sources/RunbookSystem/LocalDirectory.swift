@@ -50,7 +50,9 @@ struct LocalDirectory {
     let path = root + name
     var status = stat()
     guard lstat(path, &status) == 0 else { throw LocalFileReading.problem(path) }
-    if !name.isEmpty, exclusions.contain(name, isDirectory: status.st_mode & S_IFMT == S_IFDIR) { return }
+    if !name.isEmpty, exclusions.contain(name, isDirectory: status.st_mode & S_IFMT == S_IFDIR) {
+      return
+    }
     guard entries.count <= Limits.uploadEntries else {
       throw LocalFileProblem(
         path: root, reason: "it has more than \(Limits.uploadEntries) entries; upload a tar file")

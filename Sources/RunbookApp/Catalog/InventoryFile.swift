@@ -103,7 +103,8 @@ struct InventoryFile {
     let extensions: [String] = hasOnlyData && !hasAnsiblesNames ? [AnsibleSource.readsINIFiles] : []
     let lister: [String] =
       isForTemplates && AnsiblePython.isInstalled
-      ? AnsiblePython.command(running: String(decoding: Resource.inventory, as: UTF8.self)) : ["ansible-inventory"]
+      ? AnsiblePython.command(running: String(decoding: Resource.inventory, as: UTF8.self))
+      : ["ansible-inventory"]
     let command: [String] =
       plugins + extensions + project.settings + Self.plainOutput + [
         "ANSIBLE_INVENTORY_UNPARSED_FAILED=true", AnsibleSource.strictness,

@@ -33,7 +33,9 @@ package struct RunCorrection: Sendable {
   package static func missingFiles(for review: CorrectionReview) -> [String] {
     guard let rewind = review.rewind else { return [] }
     let rewound = review.offer.state.assuming([.rewindStarted(rewind), .rewindEnded]).corrected
-    return rewound.pathsOfNeededFiles.map(UploadedDirectory.path(named:)).filter { !TextFile.exists($0) }.sorted()
+    return rewound.pathsOfNeededFiles.map(UploadedDirectory.path(named:)).filter {
+      !TextFile.exists($0)
+    }.sorted()
   }
 
   package func review(_ state: RunState) -> CorrectionReview {

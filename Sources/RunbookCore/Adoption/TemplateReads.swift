@@ -15,25 +15,35 @@ struct TemplateReads {
   var facets: [Facet] {
     if names.isDisjoint(with: JinjaTemplate.viewsOfFleet) { return [] }
     let groups: [String] = inventory.groups.map { $0.name + ": " + $0.hosts.joined(separator: " ") }
-    guard names.contains("hostvars") else { return [Facet("groups", groups.joined(separator: "\n"))] }
+    guard names.contains("hostvars") else {
+      return [Facet("groups", groups.joined(separator: "\n"))]
+    }
     let lines: [String] = inventory.rows.flatMap { row in
       inventory.variables(of: row, among: names).map { "\($0) of \(row.host): \($1)" }.sorted()
     }
-    return [Facet("groups", groups.joined(separator: "\n")), Facet("hostvars", lines.joined(separator: "\n"))]
+    return [
+      Facet("groups", groups.joined(separator: "\n")),
+      Facet("hostvars", lines.joined(separator: "\n")),
+    ]
   }
 
   /// The variables that it reads on each of these hosts. Empty if the `facets` have them.
   func ownVariables(of hosts: [String]) -> [String: [String: String]] {
     let wanted: Set<String> = names.contains("hostvars") ? [] : Set(hosts)
     let rows: [TemplateInventory.Row] = inventory.rows.filter { wanted.contains($0.host) }
-    return Dictionary(rows.map { ($0.host, inventory.variables(of: $0, among: names)) }) { first, _ in first }
+    return Dictionary(rows.map { ($0.host, inventory.variables(of: $0, among: names)) }) {
+      first, _ in first
+    }
   }
 }
 
 extension Binding {
   /// The variables that the step's template reads of one of the hosts, and that the other binding has changed.
-  func changedVariables(readBy step: Step, on hosts: [String], in other: Binding) -> [(host: String, part: PlanDifference.Part)] {
-    guard templateInventory != other.templateInventory, let before = TemplateReads(step, self)?.ownVariables(of: hosts),
+  func changedVariables(readBy step: Step, on hosts: [String], in other: Binding) -> [(
+    host: String, part: PlanDifference.Part
+  )] {
+    guard templateInventory != other.templateInventory,
+      let before = TemplateReads(step, self)?.ownVariables(of: hosts),
       let after = TemplateReads(step, other)?.ownVariables(of: hosts)
     else { return [] }
     return hosts.flatMap { host -> [(host: String, part: PlanDifference.Part)] in
@@ -51,7 +61,9 @@ extension RunState {
     guard let host else { return false }
     let reads: StepReads = StepReads(step, plan.environments[step.environment])
     let (old, new) = (hostVariables(of: host), other.hostVariables(of: host))
-    return Set(old.keys).union(new.keys).contains { old[$0] != new[$0] && reads.reads($0, evenWithFallback: true) }
+    return Set(old.keys).union(new.keys).contains {
+      old[$0] != new[$0] && reads.reads($0, evenWithFallback: true)
+    }
       || !binding.changedVariables(readBy: step, on: [host], in: other.binding).isEmpty
   }
 }

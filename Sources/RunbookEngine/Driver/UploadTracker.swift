@@ -220,7 +220,9 @@ final class UploadTracker {
     group.addTask { [context, path = upload.path] in
       do throws(LocalFileProblem) {
         context.mailbox.put(
-          .packed(key: key, .success(try await files.parcel(of: listing, in: UploadedDirectory.path(named: path)))))
+          .packed(
+            key: key,
+            .success(try await files.parcel(of: listing, in: UploadedDirectory.path(named: path)))))
       } catch {
         context.mailbox.put(.packed(key: key, .failure(error)))
       }

@@ -24,7 +24,8 @@ extension ExchangeBuilder {
     let reader: Exchange.Script = contentReader(id, step)
     script.missing = reader.missing
     guard !reader.secrets.isEmpty else {
-      return script.text += #"content() { printf '%s' "$reprise_content"; }"#
+      script.text += #"content() { printf '%s' "$reprise_content"; }"#
+      return
     }
     let seen: RunState = state.asSeen(by: id) ?? state
     let bytes: [UInt8] = text.pieces.flatMap { piece -> [UInt8] in

@@ -9,7 +9,8 @@ package struct TemplateJob: Sendable {
   /// - `host`, and `stepHosts` with all hosts of the step's group;
   /// - `names`: what the template may look up;
   /// - `values`: the runbook's values among those, of which `own` are outputs that differ from host to host;
-  /// - `outputs`: for `hostvars`, the values of such outputs by host;
+  /// - `outputs`: those of which `values` has `NAME_by_host`, each with the hosts that are to have a value;
+  /// - `secrets`: the names of those values that are secret, and `isMasked` if asterisks are to stand for them;
   /// - `withheld`: the runbook's other values, so that the template is not given a variable of the same name instead;
   /// - `groups`: the runbook's groups that the template names.
   package let task: JSON
@@ -26,21 +27,27 @@ extension ExchangeBuilder {
     return try jobInThisState(for: id, isMasked: isMasked)
   }
 
-  private func jobInThisState(for id: TaskID, isMasked: Bool) throws(TemplateProblem) -> TemplateJob? {
-    guard let step = state.index.step(id.step), let template = step.jinjaTemplate else { return nil }
+  private func jobInThisState(for id: TaskID, isMasked: Bool) throws(TemplateProblem)
+    -> TemplateJob?
+  {
+    guard let step = state.index.step(id.step), let template = step.jinjaTemplate else {
+      return nil
+    }
     var secrets: [String: String] = [:]
     let reader: Exchange.Script = contentReader(id, step)
     for (name, bytes) in reader.secrets {
-      secrets[name] = String(validating: isMasked ? bytes.map { $0 == 0x0A ? $0 : Redactor.mask } : bytes, as: UTF8.self)
+      secrets[name] = String(validating: bytes, as: UTF8.self)
     }
-    if let name = reader.missing ?? reader.secrets.keys.sorted().first(where: { secrets[$0] == nil }) {
+    if let name = reader.missing
+      ?? reader.secrets.keys.sorted().first(where: { secrets[$0] == nil })
+    {
       let problem: String = reader.missing == nil ? "is not UTF-8 text" : "can't be read"
       throw .mistake("the secret \(name) \(problem)", file: template.files[0].path, line: 1)
     }
     let inventory: TemplateInventory = state.binding.templateInventory ?? TemplateInventory()
     let values: TemplateValues = TemplateValues(
       state: state, id: id, step: step, secrets: secrets, given: Set(template.values.names),
-      names: inventory.names(readBy: template))
+      names: inventory.names(readBy: template), isMasked: isMasked)
     return TemplateJob(files: template.files, inventory: inventory, task: values.task)
   }
 }
@@ -54,6 +61,7 @@ private struct TemplateValues {
   /// Those that the compiler has seen the template read. Other secrets and outputs are withheld.
   let given: Set<String>
   let names: Set<String>
+  let isMasked: Bool
 
   var task: JSON {
     var (values, outputs, groups): ([JSON.Member], [JSON.Member], [JSON.Member]) = ([], [], [])
@@ -66,9 +74,10 @@ private struct TemplateValues {
       if case .output(let output) = meaning, output.isByHost {
         if given.contains(name) { own.append(name) }
         if given.contains(name + "_by_host") {
-          let byHost: JSON = valuesByHost(name + "_by_host", as: output.type)
-          outputs.append(JSON.Member(key: name, value: byHost))
-          values.append(JSON.Member(key: name + "_by_host", value: byHost))
+          outputs.append(JSON.Member(key: name, value: Self.json(.list(writers(of: output)))))
+          values.append(
+            JSON.Member(
+              key: name + "_by_host", value: valuesByHost(name + "_by_host", as: output.type)))
         }
       }
       if isGiven(name, meaning), let value = secrets[name].map(Value.string) ?? value(of: name) {
@@ -79,10 +88,21 @@ private struct TemplateValues {
     }
     return [
       "host": .string(id.host ?? "localhost"), "names": Self.json(.list(Array(names))),
-      "stepHosts": step.group.flatMap { names.isDisjoint(with: JinjaTemplate.viewsOfFleet) ? nil : hosts(of: $0) } ?? [],
+      "stepHosts": step.group.flatMap {
+        names.isDisjoint(with: JinjaTemplate.viewsOfFleet) ? nil : hosts(of: $0)
+      } ?? [],
       "values": .object(values), "own": Self.json(.list(own)), "outputs": .object(outputs),
-      "withheld": Self.json(.list(withheld)), "groups": .object(groups), "mostBytes": .int(Limits.renderedBytes),
+      "withheld": Self.json(.list(withheld)), "groups": .object(groups),
+      "mostBytes": .int(Limits.renderedBytes),
+      "secrets": Self.json(.list(Array(secrets.keys))), "isMasked": .bool(isMasked),
     ]
+  }
+
+  private func writers(of output: OutputReference) -> [String] {
+    output.writers.compactMap { state.index.step($0)?.group }.flatMap {
+      state.binding.groups[$0] ?? []
+    }
+    .filter { state.abandonedHosts[$0] == nil }
   }
 
   private func isGiven(_ name: String, _ meaning: NameTable.Meaning) -> Bool {
@@ -97,13 +117,18 @@ private struct TemplateValues {
   /// The whole group, also in a batch and under `--limit`: a list of peers must not lose any.
   private func hosts(of group: GroupID) -> JSON {
     let all: [String]? = state.plan.group(group)?.within == nil ? state.binding.groups[group] : nil
-    return Self.json(.list(state.binding.everyone?[group]?.map(\.name) ?? all ?? state.names(in: group, at: id.instance)))
+    return Self.json(
+      .list(
+        state.binding.everyone?[group]?.map(\.name) ?? all
+          ?? state.names(in: group, at: id.instance)))
   }
 
   /// - Parameter name: that of a text with a line `HOST<tab>LINE` for each line of each host's value.
   private func valuesByHost(_ name: String, as type: ValueType) -> JSON {
     var hosts: [(name: String, lines: [String])] = []
-    for line in (secrets[name] ?? value(of: name)?.environmentText ?? "").utf8.split(separator: 0x0A) {
+    for line in (secrets[name] ?? value(of: name)?.environmentText ?? "").utf8.split(
+      separator: 0x0A)
+    {
       let host: String = String(Substring(line.prefix { $0 != 0x09 }))
       if hosts.last?.name != host { hosts.append((host, [])) }
       hosts[hosts.count - 1].lines.append(String(Substring(line.dropFirst(host.utf8.count + 1))))

@@ -15,7 +15,9 @@ enum UploadedText {
     var pieces: [String: [UInt8]] = [:]
     var rest: ArraySlice<UInt8> = bytes[...]
     repeat {
-      var end: Int = pieces.count == mostPieces - 1 ? rest.endIndex : min(rest.startIndex + pieceBytes, rest.endIndex)
+      var end: Int =
+        pieces.count == mostPieces - 1
+        ? rest.endIndex : min(rest.startIndex + pieceBytes, rest.endIndex)
       // Not inside a character.
       for _ in 0..<3 where end < rest.endIndex && rest[end] & 0xC0 == 0x80 { end -= 1 }
       pieces["reprise_content" + (pieces.isEmpty ? "" : "_\(pieces.count)")] = Array(rest[..<end])

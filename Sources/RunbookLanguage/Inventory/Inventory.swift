@@ -28,6 +28,8 @@ package struct Inventory: Sendable {
   var ansibleGroups: AnsibleGroups?
   /// The variables that are known to come from encrypted files.
   var vaultedVariables: Set<String> = []
+  /// `ansible_managed` of Ansible's configuration.
+  var managedText: JSON?
   /// Names that several columns share. An error only if the runbook uses them.
   var ambiguousColumns: [String: Diagnostic] = [:]
   /// Columns that are stored with a run only if the runbook reads them.

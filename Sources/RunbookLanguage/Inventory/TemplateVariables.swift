@@ -9,7 +9,7 @@ struct TemplateVariables {
   private let groups: [TemplateInventory.Group]
   private var stored: TemplateInventory = TemplateInventory()
   private var rows: [(name: String, variables: [String: JSON], isSelected: Bool)] = []
-  /// The variables that come from a vault, and those whose value a credential merely passes on.
+  /// The variables that come from a vault, and the variables or keys whose value a credential passes on.
   private var credentials: Set<String>
 
   /// - Parameters:
@@ -20,15 +20,20 @@ struct TemplateVariables {
   ) -> TemplateInventory? {
     var templates: [(template: JinjaTemplate, table: NameTable)] = []
     plan.forEachStep { step in
-      if let template = step.jinjaTemplate { templates.append((template, plan.environments[step.environment])) }
+      if let template = step.jinjaTemplate {
+        templates.append((template, plan.environments[step.environment]))
+      }
     }
     if templates.isEmpty { return nil }
     var variables: TemplateVariables = TemplateVariables(inventory, selected, declared)
-    let names: Set<String> = templates.reduce(into: []) { $0.formUnion(variables.names(readBy: $1.template, $1.table)) }
+    let names: Set<String> = templates.reduce(into: []) {
+      $0.formUnion(variables.names(readBy: $1.template, $1.table))
+    }
     return variables.store(names)
   }
 
-  private init(_ inventory: Inventory, _ selected: Set<Int>, _ declared: [TemplateInventory.Group]) {
+  private init(_ inventory: Inventory, _ selected: Set<Int>, _ declared: [TemplateInventory.Group])
+  {
     self.inventory = inventory
     credentials = inventory.vaultedVariables
     let own: [TemplateInventory.Group]? = Self.ansibleGroups(of: inventory)
@@ -36,7 +41,8 @@ struct TemplateVariables {
     let named: [Int] = inventory.rows.indices.filter {
       !inventory.rows[$0].host.name.isEmpty && seen.insert(inventory.rows[$0].host.name).inserted
     }
-    let all: TemplateInventory.Group = .init(name: "all", hosts: named.map { inventory.rows[$0].host.name })
+    let all: TemplateInventory.Group = .init(
+      name: "all", hosts: named.map { inventory.rows[$0].host.name })
     seen = []
     groups = ([all] + (own ?? []) + declared).filter { seen.insert($0.name).inserted }
     var memberships: [String: Set<String>] = [:]
@@ -46,20 +52,29 @@ struct TemplateVariables {
     for position in named {
       let row: Inventory.Row = inventory.rows[position]
       var variables: [String: JSON] = row.ansibleVariables ?? Self.variables(ofTable: row.host)
-      variables["group_names"] = .array(memberships[row.host.name, default: []].sorted().map(JSON.string))
+      if variables["ansible_managed"] == nil {
+        variables["ansible_managed"] = inventory.managedText
+      }
+      variables["group_names"] = .array(
+        memberships[row.host.name, default: []].sorted().map(JSON.string))
       rows.append((row.host.name, variables, selected.contains(position)))
     }
   }
 
   private static func ansibleGroups(of inventory: Inventory) -> [TemplateInventory.Group]? {
     guard let groups = inventory.ansibleGroups else { return nil }
-    let names: [String: String] = Dictionary(inventory.rows.map { ($0.ansibleName, $0.host.name) }) { first, _ in first }
-    return groups.names.map { TemplateInventory.Group(name: $0, hosts: groups.hosts(of: $0).compactMap { names[$0] }) }
+    let names: [String: String] = Dictionary(inventory.rows.map { ($0.ansibleName, $0.host.name) })
+    { first, _ in first }
+    return groups.names.map {
+      TemplateInventory.Group(name: $0, hosts: groups.hosts(of: $0).compactMap { names[$0] })
+    }
   }
 
   /// A cell is data, even if it looks like a template.
   private static func variables(ofTable host: Host) -> [String: JSON] {
-    func literal(_ text: String) -> JSON { text.contains("{") ? ["__ansible_unsafe": .string(text)] : .string(text) }
+    func literal(_ text: String) -> JSON {
+      text.contains("{") ? ["__ansible_unsafe": .string(text)] : .string(text)
+    }
     var variables: [String: JSON] = host.columns.mapValues(literal)
     variables["ansible_host"] = literal(host.address)
     if let user = host.user { variables["ansible_user"] = literal(user) }
@@ -69,37 +84,51 @@ struct TemplateVariables {
 
   // MARK: - What is read
 
-  /// The runbook's values hide variables of the same name, so those are left out.
+  /// The runbook's values hide variables of the same name, so those are left out. An output does so only on its own hosts.
   private mutating func names(readBy template: JinjaTemplate, _ table: NameTable) -> Set<String> {
     var examined: Set<String> = []
     while true {
       let names: Set<String> = stored.names(readBy: template).filter { name in
-        if case .group? = table.meanings[name] { true } else { table.meanings[name] == nil }
+        switch table.meanings[name] {
+        case .group?, nil: true
+        case .output(let output)?: output.isByHost
+        default: false
+        }
       }
       if names == examined { return names }
       for name in names.subtracting(examined) {
         let texts: [String] = values(of: name).flatMap(Self.templates)
-        if !texts.isEmpty { stored.references[name] = Set(texts.flatMap(Self.wordsInExpressions)).sorted() }
+        if !texts.isEmpty {
+          stored.references[name] = Set(texts.flatMap(Self.wordsInExpressions)).sorted()
+        }
       }
       examined = names
     }
   }
 
-  private func values(of name: String) -> Set<JSON> { Set(rows.lazy.compactMap { $0.variables[name] }) }
+  private func values(of name: String) -> Set<JSON> {
+    Set(rows.lazy.compactMap { $0.variables[name] })
+  }
 
   private static func templates(in value: JSON) -> [String] {
     switch value {
     case .string(let text): isTemplate(text) ? [text] : []
     case .array(let elements): elements.flatMap(templates)
-    case .object(let members): value["__ansible_unsafe"] == nil ? members.flatMap { templates(in: $0.value) } : []
+    case .object(let members):
+      value["__ansible_unsafe"] == nil ? members.flatMap { templates(in: $0.value) } : []
     case .null, .bool, .int, .number: []
     }
   }
 
-  private static func isTemplate(_ text: String) -> Bool { text.contains("{{") || text.contains("{%") }
+  private static func isTemplate(_ text: String) -> Bool {
+    text.contains("{{") || text.contains("{%")
+  }
 
   private static func wordsInExpressions(of text: String) -> [String] {
-    text.matches(of: /(?s)\{[{%].*?[%}]\}(?!\})/).flatMap { SecretFlow.words(of: String($0.0)) }
+    let words: [String] = text.matches(of: /(?s)\{[{%].*?[%}]\}(?!\})/).flatMap {
+      SecretFlow.words(of: String($0.0))
+    }
+    return words + text.matches(of: /ansible_facts[.\['"]+(\w+)/).map { "ansible_" + $0.1 }
   }
 
   // MARK: - What is stored
@@ -113,7 +142,11 @@ struct TemplateVariables {
       for name in names {
         safe[name] = Dictionary(
           uniqueKeysWithValues: values(of: name).map { value in
-            (value, TemplateInventory.text(of: withoutCredentials(value, at: name, isCredential: isCredential(name))))
+            (
+              value,
+              TemplateInventory.text(
+                of: withoutCredentials(value, at: name, isCredential: isCredential(name)))
+            )
           })
       }
     } while known != credentials
@@ -121,7 +154,9 @@ struct TemplateVariables {
     var omitted: Set<String> = []
     for row in rows where seesFleet || row.isSelected {
       var variables: [String: Int] = [:]
-      for (name, value) in row.variables.filter({ names.contains($0.key) }).sorted(by: { $0.key < $1.key }) {
+      for (name, value) in row.variables.filter({ names.contains($0.key) }).sorted(by: {
+        $0.key < $1.key
+      }) {
         guard let text = safe[name]?[value] else { continue }
         if positions[text] == nil {
           positions[text] = stored.values.count
@@ -132,37 +167,73 @@ struct TemplateVariables {
       omitted.formUnion(row.variables.keys)
       stored.rows.append(TemplateInventory.Row(host: row.name, variables: variables))
     }
-    if !names.isDisjoint(with: JinjaTemplate.indirections) { stored.omitted = omitted.subtracting(names).sorted() }
+    if !names.isDisjoint(with: JinjaTemplate.indirections) {
+      stored.omitted = omitted.subtracting(names).sorted()
+    }
     if seesFleet { stored.groups = groups }
     return stored
   }
 
-  private func isCredential(_ name: String) -> Bool { credentials.contains(name) || Inventory.namesCredential(name) }
+  private func isCredential(_ name: String) -> Bool {
+    credentials.contains(name) || Inventory.namesCredential(name)
+  }
 
   /// - Parameter path: the variable and the keys that lead to the value.
-  private mutating func withoutCredentials(_ value: JSON, at path: String, isCredential: Bool) -> JSON {
-    if value["__ansible_vault"] != nil { return Self.refusal(at: path, "is encrypted with Ansible Vault") }
+  private mutating func withoutCredentials(_ value: JSON, at path: String, isCredential: Bool)
+    -> JSON
+  {
+    if value["__ansible_vault"] != nil {
+      return Self.refusal(at: path, "is encrypted with Ansible Vault")
+    }
     if let text = value.text ?? value["__ansible_unsafe"]?.text {
-      // What is too short for a secret, or says yes or no, is a setting such as `PermitEmptyPasswords`.
-      guard isCredential, text.utf8.count >= Limits.leastSecretBytes, !["true", "false"].contains(text.lowercased())
-      else { return value }
-      if case .string = value, let alias = text.wholeMatch(of: /\{\{\s*(\w+)[\s\w|]*\}\}/) {
-        credentials.insert(String(alias.1))
+      guard isCredential && Self.mayBeSecret(text, at: path) || Self.hasPassword(inURL: text) else {
         return value
+      }
+      if case .string = value, isCredential, Self.isTemplate(text) {
+        credentials.formUnion(Self.sources(of: text))
+        if Self.onlyPassesOn(text) { return value }
       }
       let isVaulted: Bool = inventory.vaultedVariables.contains(String(path.prefix { $0 != "." }))
       return Self.refusal(at: path, isVaulted ? "comes from a vault" : "holds a credential")
     }
     switch value {
-    case .array(let elements): return .array(elements.map { withoutCredentials($0, at: path, isCredential: isCredential) })
+    case .array(let elements):
+      return .array(elements.map { withoutCredentials($0, at: path, isCredential: isCredential) })
     case .object(let members):
       return .object(
         members.map { member in
-          let isInner: Bool = isCredential || Inventory.namesCredential(Inventory.cleaned(member.key))
-          return JSON.Member(key: member.key, value: withoutCredentials(member.value, at: path + "." + member.key, isCredential: isInner))
+          let inner: String = path + "." + member.key
+          let isInner: Bool =
+            isCredential || credentials.contains(inner)
+            || Inventory.namesCredential(Inventory.cleaned(member.key))
+          return JSON.Member(
+            key: member.key,
+            value: withoutCredentials(member.value, at: inner, isCredential: isInner))
         })
     default: return value
     }
+  }
+
+  /// False for a setting such as `PermitEmptyPasswords: no`, and for the path of a key's file.
+  private static func mayBeSecret(_ text: String, at path: String) -> Bool {
+    text.utf8.count >= Limits.leastSecretBytes && !["true", "false"].contains(text.lowercased())
+      && !(path.hasSuffix("private_key")
+        && text.wholeMatch(of: #/(?:\{\{[^}]*\}\})?/[^\n]*/#) != nil)
+  }
+
+  private static func hasPassword(inURL text: String) -> Bool {
+    text.contains("://") && text.contains(#/://[^/?#\s:]*:[^/?#\s{}]+@/#)
+  }
+
+  /// The variables, or their keys, whose value the expressions pass on: `a.b` and `c` in `{{ a.b | default(c) }}`.
+  private static func sources(of text: String) -> [String] {
+    text.matches(of: /(?:\{\{-?|\|\s*d(?:efault)?\()\s*([\w.]+)/).map { String($0.1) }
+  }
+
+  /// Whether the text is one expression that spells out no value of its own.
+  private static func onlyPassesOn(_ text: String) -> Bool {
+    text.wholeMatch(of: /\{\{\s*[A-Za-z_][^{}]*\}\}\s*/) != nil
+      && !text.contains(/(?:\bd(?:efault)?\(|else|or|~|\+)\s*["'][^"']{4}/)
   }
 
   private static func refusal(at path: String, _ reason: String) -> JSON {
@@ -170,6 +241,9 @@ struct TemplateVariables {
       path.contains(".")
       ? "write `{{ NAME }}` there, declare `secret NAME`, and add `with NAME` to the `content`"
       : "declare `secret \(path)` in the runbook"
-    return ["__refused": .string("the inventory's `\(path)` \(reason), so it is not stored with the run: \(advice)")]
+    return [
+      "__refused": .string(
+        "the inventory's `\(path)` \(reason), so it is not stored with the run: \(advice)")
+    ]
   }
 }

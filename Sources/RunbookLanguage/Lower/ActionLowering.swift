@@ -25,7 +25,8 @@ struct ActionLowering: FilePass {
       pathRules.checkFile(write.path)
       if let pattern = write.leftOut.first {
         report(
-          .misplacedForm, "`without` leaves files out of a directory, but this uploads one file", pattern.range,
+          .misplacedForm, "`without` leaves files out of a directory, but this uploads one file",
+          pattern.range,
           help: "end both paths with `/`, or remove `without`")
       }
       return .upload(
@@ -70,7 +71,8 @@ struct ActionLowering: FilePass {
     return .uploadDirectory(
       local: valueLowering.template(local, context),
       path: valueLowering.template(write.path, context), mode: literalRules.mode(of: write),
-      owner: literalRules.owner(of: write), without: write.leftOut.compactMap(valueLowering.plainText).unlessEmpty)
+      owner: literalRules.owner(of: write),
+      without: write.leftOut.compactMap(valueLowering.plainText).unlessEmpty)
   }
 
   func lower(_ write: WriteSyntax, _ context: ReadingContext) -> Action {
@@ -81,8 +83,10 @@ struct ActionLowering: FilePass {
     case .code(let code)?:
       content = .code(codeLowering.lower(code, .init(role: .text, group: context.group)))
     case .text(let text)?: content = .text(valueLowering.template(text, context))
-    case .file(let path, let names)?: content = .text(ContentLowering(scope: scope).text(of: path, names, context))
-    case .template(let path, let names)?: content = TemplateLowering(scope: scope, path: path).lower(with: names, context)
+    case .file(let path, let names)?:
+      content = .text(ContentLowering(scope: scope).text(of: path, names, context))
+    case .template(let path, let names)?:
+      content = TemplateLowering(scope: scope, path: path).lower(with: names, context)
     case .lines(let edits)?: return lower(edits, of: write, context)
     case nil:
       if !write.isDamaged {

@@ -20,7 +20,8 @@ struct ContentLowering: FilePass {
         rest = end
         found.insert(word)
       } else if symbols.use(word) != nil, found.insert(word).inserted {
-        reportUnlisted(word, at: Place(file, SourceRange(start, end), isQuoted: !file.isPrivate), path, names)
+        reportUnlisted(
+          word, at: Place(file, SourceRange(start, end), isQuoted: !file.isPrivate), path, names)
       }
     }
     for name in names {
@@ -41,14 +42,19 @@ struct ContentLowering: FilePass {
   func read(_ name: Name, _ context: ReadingContext) {
     guard let symbol = symbols.use(name.text) else { return }
     if case .secret = symbol.kind { compilation.secretOutputs.noteSecret() }
-    variableRules.readInCode(name.text, symbol, name.range, CodeContext(role: .text, group: context.group))
+    variableRules.readInCode(
+      name.text, symbol, name.range, CodeContext(role: .text, group: context.group))
   }
 
-  private func reportUnlisted(_ word: String, at place: Place, _ path: StringSyntax, _ names: [Name]) {
+  private func reportUnlisted(
+    _ word: String, at place: Place, _ path: StringSyntax, _ names: [Name]
+  ) {
     let list: String = (names.map(\.text) + [word]).joined(separator: ", ")
     report(
-      .unlistedValue, "`\(path.literal ?? "")` has `$\(word)`, which would be written as it stands", path.range,
-      help: "to fill it in, write `with \(list)`; to keep it, use `upload` or `content from template`, or rename `\(word)`",
+      .unlistedValue, "`\(path.literal ?? "")` has `$\(word)`, which would be written as it stands",
+      path.range,
+      help:
+        "to fill it in, write `with \(list)`; to keep it, use `upload` or `content from template`, or rename `\(word)`",
       notes: [Diagnostic.Note(text: "it stands here", place: place)])
   }
 
@@ -56,7 +62,9 @@ struct ContentLowering: FilePass {
     guard let name = valueLowering.plainText(path), name != "?" else { return nil }
     let upload: String = "copy it unchanged: `upload \"\(name)\" to \"…\"`"
     guard let file = loader.text(name) else {
-      return reject(path, .missingFile, "can't be read", help: "a relative path starts from the runbook's directory")
+      return reject(
+        path, .missingFile, "can't be read",
+        help: "a relative path starts from the runbook's directory")
     }
     guard String(validating: file.bytes, as: UTF8.self) != nil else {
       return reject(path, .notUTF8, "is not UTF-8", help: "save it as UTF-8, or " + upload)
@@ -64,12 +72,15 @@ struct ContentLowering: FilePass {
     // The content reaches the host in a variable, which limits its size and can't hold NUL.
     if file.bytes.contains(0) { return reject(path, .tooLarge, "is not a text file", help: upload) }
     guard file.bytes.count <= Limits.contentFileBytes else {
-      return reject(path, .tooLarge, "is larger than \(Limits.contentFileBytes >> 10) KiB", help: upload)
+      return reject(
+        path, .tooLarge, "is larger than \(Limits.contentFileBytes >> 10) KiB", help: upload)
     }
     return file
   }
 
-  private func reject(_ path: StringSyntax, _ code: DiagnosticCode, _ problem: String, help: String) -> SourceFile? {
+  private func reject(_ path: StringSyntax, _ code: DiagnosticCode, _ problem: String, help: String)
+    -> SourceFile?
+  {
     report(code, "`\(path.literal ?? "")` \(problem)", path.range, help: help)
     return nil
   }

@@ -16,12 +16,16 @@ struct TemplateLowering: FilePass {
     let names: [String] = Set(outline.names + listed.map(\.text)).sorted()
     let isIndirect: Bool = !JinjaTemplate.indirections.isDisjoint(with: names)
     let values: Set<String> = Set(
-      names.filter(isValue) + (isIndirect ? outline.keys.compactMap { value(behind: $0, names) } : []))
+      names.filter(isValue)
+        + (isIndirect ? outline.keys.compactMap { value(behind: $0, names) } : []))
     for value in values.sorted() {
-      ContentLowering(scope: scope).read(listed.first { $0.text == value } ?? Name(text: value, range: path.range), context)
+      ContentLowering(scope: scope).read(
+        listed.first { $0.text == value } ?? Name(text: value, range: path.range), context)
     }
     return .jinja(
-      JinjaTemplate(files: files, names: names, keys: outline.keys, values: Template(values.sorted().map { .name($0) })))
+      JinjaTemplate(
+        files: files, names: names, keys: outline.keys,
+        values: Template(values.sorted().map { .name($0) })))
   }
 
   /// A template finds groups only in `groups`, so their names don't hide the inventory's variables.
@@ -43,7 +47,8 @@ struct TemplateLowering: FilePass {
       let isMissing: Bool =
         output.reference.defaultValue == nil && !output.chains.isEmpty
         && scope.loaded.outline.reasonMissing(output.chains, before: position.chain) != nil
-      return isMissing || !output.rivals.isEmpty ? nil : output.reference.isByHost ? key + "_by_host" : key
+      return isMissing || !output.rivals.isEmpty
+        ? nil : output.reference.isByHost ? key + "_by_host" : key
     default: return nil
     }
   }
@@ -53,27 +58,36 @@ struct TemplateLowering: FilePass {
     let found: JinjaOutline
     switch loader.outlines(files) {
     case .success(let outline): found = outline
-    case .failure(.mistake(let problem, let file, let line)): return reject(.badTemplate, problem, in: file, line: line)
+    case .failure(.mistake(let problem, let file, let line)):
+      return reject(.badTemplate, problem, in: file, line: line)
     case .failure(.unavailable(let reason)):
-      report(.noJinja, "templates need Jinja2, but " + reason, path.range, help: TemplateProblem.installation)
+      report(
+        .noJinja, "templates need Jinja2, but " + reason, path.range,
+        help: TemplateProblem.installation)
       return nil
     }
     var all: [JinjaTemplate.File] = files
     for include in found.includes {
       for name in include.choices where !all.contains(where: { $0.name == name }) {
-        let places: [String] = directories(of: files[0].path).map { name.hasPrefix("/") ? name : $0 + name }
+        let places: [String] = directories(of: files[0].path).map {
+          name.hasPrefix("/") ? name : $0 + name
+        }
         guard let place = places.first(where: { loader.text($0) != nil }) else { continue }
         guard let file = file(name, at: place) else { return nil }
         all.append(file)
       }
       guard include.isOptional || all.contains(where: { include.choices.contains($0.name) }) else {
         return reject(
-          .missingFile, "`\(include.choices.first ?? "")` can't be read", in: include.file, line: include.line,
-          help: "it is looked for beside the template, then in `templates/`, then beside the runbook")
+          .missingFile, "`\(include.choices.first ?? "")` can't be read", in: include.file,
+          line: include.line,
+          help:
+            "it is looked for beside the template, then in `templates/`, then beside the runbook")
       }
     }
     guard all.count <= Limits.templateFiles else {
-      report(.tooLarge, "this template includes more than \(Limits.templateFiles) files", path.range, help: "join some of them")
+      report(
+        .tooLarge, "this template includes more than \(Limits.templateFiles) files", path.range,
+        help: "join some of them")
       return nil
     }
     return all.count == files.count ? (files, found) : outline(of: all)
@@ -85,7 +99,9 @@ struct TemplateLowering: FilePass {
 
   private func file(_ name: String, at place: String) -> JinjaTemplate.File? {
     guard let bytes = loader.text(place)?.normalized.bytes else {
-      report(.missingFile, "`\(place)` can't be read", path.range, help: "a relative path starts from the runbook's directory")
+      report(
+        .missingFile, "`\(place)` can't be read", path.range,
+        help: "a relative path starts from the runbook's directory")
       return nil
     }
     guard !bytes.contains(0), let text = String(validating: bytes, as: UTF8.self) else {
@@ -93,7 +109,9 @@ struct TemplateLowering: FilePass {
       return nil
     }
     guard bytes.count <= Limits.renderedBytes else {
-      report(.tooLarge, "`\(place)` is larger than \(Limits.renderedBytes >> 10) KiB", path.range, help: "copy it with `upload`")
+      report(
+        .tooLarge, "`\(place)` is larger than \(Limits.renderedBytes >> 10) KiB", path.range,
+        help: "copy it with `upload`")
       return nil
     }
     return JinjaTemplate.File(name: name, path: place, text: text)

@@ -246,7 +246,9 @@ struct ActionParser: Grammar {
       return nil
     }
     var names: [Name] = []
-    var content: WriteSyntax.Content { kind == "file" ? .file(path, names: names) : .template(path, names: names) }
+    var content: WriteSyntax.Content {
+      kind == "file" ? .file(path, names: names) : .template(path, names: names)
+    }
     guard cursor.isWord("with"), !current.isFirstOnLine else { return content }
     repeat {
       advance()

@@ -12,14 +12,18 @@ struct DirectoryUploadAction: ActionKind {
   var templates: [Template] { archive.templates }
   var changesFiles: Bool { true }
   var transfer: FileTransfer? {
-    FileTransfer(localPath: archive.local, isNeeded: call("reprise_judge_tree"), isDirectory: true, patterns: patterns)
+    FileTransfer(
+      localPath: archive.local, isNeeded: call("reprise_judge_tree"), isDirectory: true,
+      patterns: patterns)
   }
 
   var script: ActionProgram? { call("reprise_upload_tree") }
   func values(_ context: ActionContext) -> [String: String] {
     archive.values(context).merging(["reprise_parcel": ""]) { $1 }
   }
-  func forecast(_ text: (Template) -> String) -> String? { archive.forecast(text).map { $0 + without } }
+  func forecast(_ text: (Template) -> String) -> String? {
+    archive.forecast(text).map { $0 + without }
+  }
 
   /// With `hasLocalText`, the preview of one of its files.
   func preview(hasLocalText: Bool) -> ActionProgram? {
@@ -34,7 +38,9 @@ struct DirectoryUploadAction: ActionKind {
       survives: call("reprise_survives"))
   }
 
-  private var without: String { patterns.isEmpty ? "" : " without " + UploadedDirectory.list(patterns) }
+  private var without: String {
+    patterns.isEmpty ? "" : " without " + UploadedDirectory.list(patterns)
+  }
 
   private func call(_ function: String) -> ActionProgram {
     .builtIn(

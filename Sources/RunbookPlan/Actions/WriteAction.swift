@@ -25,7 +25,9 @@ struct WriteAction: ActionKind {
   }
   var contentNames: Code? {
     guard let names = templates.dropFirst().first?.names.unlessEmpty else { return nil }
-    return Code(text: names.joined(separator: " "), isShell: false, origin: Origin(file: "", line: 0, column: 0))
+    return Code(
+      text: names.joined(separator: " "), isShell: false,
+      origin: Origin(file: "", line: 0, column: 0))
   }
   var file: Template? { destination.path }
 
@@ -41,7 +43,9 @@ struct WriteAction: ActionKind {
     var values = destination.values(context, restriction: inherited ?? (hasSecret ? "o-rwx" : ""))
     if inherited != nil { values["reprise_local"] = "its source" }
     if code != nil { values["reprise_is_printed"] = "yes" }
-    if case .text(let template) = content, !hasSecret { values["reprise_content"] = context.text(template) }
+    if case .text(let template) = content, !hasSecret {
+      values["reprise_content"] = context.text(template)
+    }
     return values
   }
 

@@ -44,7 +44,8 @@ package enum TemplateProblem: Error, Hashable, Sendable {
   package var text: String {
     switch self {
     case .mistake(let problem, let file, let line): "\(file):\(line): \(problem)"
-    case .unavailable(let reason): "the template can't be rendered, since \(reason); \(Self.installation)"
+    case .unavailable(let reason):
+      "the template can't be rendered, since \(reason); \(Self.installation)"
     }
   }
 }

@@ -38,7 +38,9 @@ package struct JinjaTemplate: Codable, Hashable, Sendable {
   ]
 
   /// All its text, with a heading for each file.
-  var source: String { files.map { "from template \($0.path):\n\($0.text)" }.joined(separator: "\n") }
+  var source: String {
+    files.map { "from template \($0.path):\n\($0.text)" }.joined(separator: "\n")
+  }
 }
 
 extension JinjaTemplate.File: JSONWritable {

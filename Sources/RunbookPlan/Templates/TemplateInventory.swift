@@ -48,7 +48,9 @@ package struct TemplateInventory: Codable, Hashable, Sendable {
 
   /// The JSON of those of the row's variables that have one of the names.
   package func variables(of row: Row, among names: Set<String>) -> [String: String] {
-    row.variables.filter { names.contains($0.key) && values.indices.contains($0.value) }.mapValues { values[$0] }
+    row.variables.filter { names.contains($0.key) && values.indices.contains($0.value) }.mapValues {
+      values[$0]
+    }
   }
 
   /// Replaces every value that is just one of these texts.

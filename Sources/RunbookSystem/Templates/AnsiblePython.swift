@@ -12,7 +12,8 @@ package enum AnsiblePython {
   package static var isInstalled: Bool { program != nil }
 
   private static var program: String? {
-    let directories: [Substring] = (environmentVariable("PATH") ?? "").split(separator: ":").filter { $0.hasPrefix("/") }
+    let directories: [Substring] = (environmentVariable("PATH") ?? "").split(separator: ":").filter
+    { $0.hasPrefix("/") }
     return directories.map { $0 + "/ansible-inventory" }.first { access($0, X_OK) == 0 }
   }
 

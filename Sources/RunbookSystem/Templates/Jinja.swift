@@ -10,22 +10,27 @@ package enum Jinja {
   private static let queue: DispatchQueue = DispatchQueue(label: "templates")
 
   /// Blocks the calling thread.
-  package static func installation() throws(TemplateProblem) -> (version: String, hasAnsible: Bool) {
+  package static func installation() throws(TemplateProblem) -> (version: String, hasAnsible: Bool)
+  {
     let answer: JSON = try ask(about: "") { _ in }
     return (answer["version"]?.text ?? "", answer["hasAnsible"] == true)
   }
 
   /// Blocks the calling thread. Runs nothing of the templates.
-  package static func outline(of files: [JinjaTemplate.File]) -> Result<JinjaOutline, TemplateProblem> {
+  package static func outline(of files: [JinjaTemplate.File]) -> Result<
+    JinjaOutline, TemplateProblem
+  > {
     func words(_ list: JSON?) -> [String] { (list?.elements ?? []).compactMap(\.text) }
     return Result { () throws(TemplateProblem) in
       let answer: JSON = try ask(about: files.first?.path ?? "") { $0.fields(("files", files)) }
       let includes: [JinjaOutline.Include] = (answer["includes"]?.elements ?? []).map {
         JinjaOutline.Include(
-          choices: words($0["choices"]), isOptional: $0["isOptional"] == true, file: $0["file"]?.text ?? "",
+          choices: words($0["choices"]), isOptional: $0["isOptional"] == true,
+          file: $0["file"]?.text ?? "",
           line: line(of: $0))
       }
-      return JinjaOutline(names: words(answer["names"]), keys: words(answer["keys"]), includes: includes)
+      return JinjaOutline(
+        names: words(answer["names"]), keys: words(answer["keys"]), includes: includes)
     }
   }
 
@@ -36,7 +41,10 @@ package enum Jinja {
         queue.async {
           continuation.resume(
             returning: Result { () throws(TemplateProblem) in
-              try ask(about: job.files.first?.path ?? "", with: job.inventory, isCancelled: { isCancelled.isSet }) {
+              try ask(
+                about: job.files.first?.path ?? "", with: job.inventory,
+                isCancelled: { isCancelled.isSet }
+              ) {
                 $0.fields(("files", job.files), ("task", job.task))
               }
             })
@@ -45,22 +53,28 @@ package enum Jinja {
     } onCancel: {
       isCancelled.set()
     }
-    guard case .string(let text)? = try result.get()["text"] else { throw .unavailable("its answer has no text") }
+    guard case .string(let text)? = try result.get()["text"] else {
+      throw .unavailable("its answer has no text")
+    }
     return text
   }
 
   private static func ask(
-    about file: String, with inventory: TemplateInventory? = nil, isCancelled: () -> Bool = { false },
+    about file: String, with inventory: TemplateInventory? = nil,
+    isCancelled: () -> Bool = { false },
     _ fields: (inout JSONWriter) -> Void
   ) throws(TemplateProblem) -> JSON {
     let result: Result<JSON, JinjaProcess.Failure> = process.withLock { process in
-      Result { () throws(JinjaProcess.Failure) in try process.ask(with: inventory, isCancelled: isCancelled, fields) }
+      Result { () throws(JinjaProcess.Failure) in
+        try process.ask(with: inventory, isCancelled: isCancelled, fields)
+      }
     }
     switch result {
     case .success(let answer):
       guard let problem = answer["problem"]?.text else { return answer }
       throw .mistake(problem, file: answer["file"]?.text ?? file, line: line(of: answer))
-    case .failure(.late): throw .mistake("it takes longer than \(Limits.templateSeconds) s", file: file, line: 1)
+    case .failure(.late):
+      throw .mistake("it takes longer than \(Limits.templateSeconds) s", file: file, line: 1)
     case .failure(.cancelled): throw .mistake("its rendering was cancelled", file: file, line: 1)
     case .failure(.ended(let reason)): throw .unavailable(reason)
     }
@@ -78,5 +92,7 @@ private final class Flag: Sendable {
 }
 
 extension LocalFileReading {
-  package func render(_ job: TemplateJob) async throws(TemplateProblem) -> String { try await Jinja.render(job) }
+  package func render(_ job: TemplateJob) async throws(TemplateProblem) -> String {
+    try await Jinja.render(job)
+  }
 }

@@ -27,14 +27,18 @@ struct JinjaProcess {
     let pipes: ProcessPipes = if let pipes { pipes } else { try start(&traffic) }
     var request: JSONWriter = JSONWriter()
     request.object { json in
-      if let inventory, inventory != self.inventory { json.fields(("inventory", Self.json(of: inventory))) }
+      if let inventory, inventory != self.inventory {
+        json.fields(("inventory", Self.json(of: inventory)))
+      }
       fields(&json)
     }
     self.inventory = inventory ?? self.inventory
     traffic.queue(request.bytes + [0x0A])
     do {
       let answer: [UInt8] = try Self.converse(pipes, &traffic, isCancelled)
-      guard let json = try? JSONReader.parse(answer) else { throw Failure.ended("its answer is not JSON") }
+      guard let json = try? JSONReader.parse(answer) else {
+        throw Failure.ended("its answer is not JSON")
+      }
       return json
     } catch {
       end()
@@ -46,8 +50,11 @@ struct JinjaProcess {
     // The code would fill the list of processes if it were an argument.
     let command: [String] = AnsiblePython.command(
       running: "import os; os.chdir('/'); exec(sys.stdin.buffer.read(\(Resource.jinja.count)))")
-    switch ProcessPipes.start(command[0], Array(command.dropFirst()), environment: ["LC_ALL": "C.UTF-8"]) {
-    case .failure(.system(let code)): throw .ended("\(command[0]) can't be started (\(systemMessage(code)))")
+    switch ProcessPipes.start(
+      command[0], Array(command.dropFirst()), environment: ["LC_ALL": "C.UTF-8"])
+    {
+    case .failure(.system(let code)):
+      throw .ended("\(command[0]) can't be started (\(systemMessage(code)))")
     case .success(let started):
       traffic.queue(Resource.jinja)
       pipes = started
@@ -81,7 +88,9 @@ struct JinjaProcess {
       _ = traffic.read(pipes.errors) { errors = (errors + $0).suffix(1000) }
       guard isOpen else {
         let last: ArraySlice<UInt8> = errors.split(separator: 0x0A).last ?? []
-        throw .ended("Python has stopped" + (last.isEmpty ? "" : " (\(String(decoding: last, as: UTF8.self)))"))
+        throw .ended(
+          "Python has stopped" + (last.isEmpty ? "" : " (\(String(decoding: last, as: UTF8.self)))")
+        )
       }
     }
     return answer
@@ -89,12 +98,15 @@ struct JinjaProcess {
 
   private static func json(of inventory: TemplateInventory) -> JSON {
     func row(_ row: TemplateInventory.Row) -> JSON.Member {
-      JSON.Member(key: row.host, value: .object(row.variables.map { JSON.Member(key: $0, value: .int($1)) }))
+      JSON.Member(
+        key: row.host, value: .object(row.variables.map { JSON.Member(key: $0, value: .int($1)) }))
     }
     return [
       "rows": .object(inventory.rows.map(row)),
       "values": .array(inventory.values.map { (try? JSONReader.parse($0.utf8)) ?? .null }),
-      "groups": .object(inventory.groups.map { JSON.Member(key: $0.name, value: .array($0.hosts.map(JSON.string))) }),
+      "groups": .object(
+        inventory.groups.map { JSON.Member(key: $0.name, value: .array($0.hosts.map(JSON.string))) }
+      ),
       "omitted": .array(inventory.omitted.map(JSON.string)),
     ]
   }

@@ -60,12 +60,15 @@ extension LocalHost: LocalFiles {
   func source(at path: String) async throws(LocalFileProblem) -> UploadSource {
     let directory: UploadedDirectory? = UploadedDirectory(name: path)
     return try await reading(directory?.path ?? path) { (real) throws(LocalFileProblem) in
-      try await reading.source(at: directory.map { UploadedDirectory(path: real, patterns: $0.patterns).name } ?? real)
+      try await reading.source(
+        at: directory.map { UploadedDirectory(path: real, patterns: $0.patterns).name } ?? real)
     }
   }
 
   /// The sandbox reads no file, so it need not run in the container.
-  func render(_ job: TemplateJob) async throws(TemplateProblem) -> String { try await reading.render(job) }
+  func render(_ job: TemplateJob) async throws(TemplateProblem) -> String {
+    try await reading.render(job)
+  }
 
   func read(_ path: String, at offset: Int, count: Int) async throws(LocalFileProblem) -> [UInt8] {
     try await reading(path) { (real) throws(LocalFileProblem) in

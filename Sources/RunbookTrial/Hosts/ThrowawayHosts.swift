@@ -143,8 +143,10 @@ actor ThrowawayHosts: TrialSite {
     }
     var binding = sample.binding
     binding.hosts = zip(binding.hosts, addresses.dropFirst()).map(Self.standIn)
-    let moved = zip(sample.binding.hosts, binding.hosts).filter { old, _ in old.address != old.name }
-    binding.templateInventory?.replace(Dictionary(moved.map { ($0.address, $1.address) }) { first, _ in first })
+    let moved = zip(sample.binding.hosts, binding.hosts).filter { old, _ in old.address != old.name
+    }
+    binding.templateInventory?.replace(
+      Dictionary(moved.map { ($0.address, $1.address) }) { first, _ in first })
     return Ground(
       image: image, original: Survey.Image(shell: shell, since: image.isOnOverlay ? since : nil),
       hasSystemd: said.first == "systemd",

@@ -27,7 +27,9 @@ enum AnsibleInventory {
     }
     guard let groups = AnsibleGroups(members) else { return (nil, [tooDeep(file)]) }
     var reading = inventory(file, groups, root["_meta"]?["hostvars"]?.members ?? [:], declaration)
-    reading.inventory?.vaultedVariables = Set((root["_meta"]?["vaulted"]?.elements ?? []).compactMap(\.text))
+    reading.inventory?.vaultedVariables = Set(
+      (root["_meta"]?["vaulted"]?.elements ?? []).compactMap(\.text))
+    reading.inventory?.managedText = root["_meta"]?["managed"]
     return reading
   }
 

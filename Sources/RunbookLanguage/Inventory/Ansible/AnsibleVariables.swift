@@ -60,7 +60,10 @@ struct AnsibleVariables {
   /// The variables as they are, but with a refusal in the place of each whose value is uncertain.
   var forTemplates: [String: JSON] {
     contested.reduce(into: variables) { variables, name in
-      variables[name] = ["__refused": .string("`\(name)` is \(Obstacle.contested.rawValue): \(Obstacle.contested.help)")]
+      variables[name] = [
+        "__refused": .string(
+          "`\(name)` is \(Obstacle.contested.rawValue): \(Obstacle.contested.help)")
+      ]
     }
   }
 
