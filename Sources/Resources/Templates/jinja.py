@@ -91,7 +91,7 @@ class Missing(jinja2.StrictUndefined):
             raise AttributeError(name)
         return self
 
-    def __getitem__(self, key: object) -> Any:  # type: ignore[override]
+    def __getitem__(self, key: object) -> Any:
         return self
 
     def __repr__(self) -> NoReturn:
