@@ -207,7 +207,8 @@ struct RewindTests {
     world.fail("fine@local", "fine 2@local")
     try #require(try await run.drive() == .ended(.failed))
     world.fail()
-    let review = try await run.correction(text(3), rewinds: true, accept: ["migrate"])
+    let review = try await run.correction(
+      text(3), rewinds: true, rerun: ["pre"], accept: ["migrate"])
     #expect(try await finish(run, review) == ["-pre@local", "pre 3@local"])
     #expect(world.probes.last == check.replacing("$v", with: "3") + "@local")
   }
