@@ -35,8 +35,8 @@ def ansible(site: Site) -> Taken:
 
 def against_ansible(server: Server, user: str, hosts: int, rounds: int) -> list[rows.Row]:
     site = make_site(server, user, hosts, "template")
-    contestants = {"reprise": reprise, "Ansible": ansible}
-    seconds = job.race(site, user, rounds, contestants, partial(content, site))
+    expected = partial(content, site)
+    seconds = job.race(site, user, rounds, {"reprise": reprise, "Ansible": ansible}, expected)
     work = f"{hosts} hosts: a template that lists them all, reload, check"
     ours, theirs = seconds["reprise"], seconds["Ansible"]
     return [rows.compared("template", work, ours, "Ansible", theirs, "0.15")]
