@@ -124,7 +124,8 @@ final class HostConnections {
     for fact in facts {
       guard case .stepStarted(let step, _) = fact.event, !step.batch.isEmpty else { continue }
       let names: [String] = run.state.comingHosts(at: step).filter { name in
-        links[.host(name)] == nil && connecting[.host(name)] == nil && expected.insert(name).inserted
+        links[.host(name)] == nil && connecting[.host(name)] == nil
+          && expected.insert(name).inserted
       }
       if names.isEmpty { continue }
       context.transport.expect(names.compactMap { try? run.state.login(to: .host($0)).host })
