@@ -115,7 +115,11 @@ class Refused:
 
 
 def unrolled(value: Any) -> Any:
-    return list(value) if isinstance(value, (Iterator, KeysView, ValuesView, ItemsView, range)) else value
+    return (
+        list(value)
+        if isinstance(value, (Iterator, KeysView, ValuesView, ItemsView, range))
+        else value
+    )
 
 
 def as_in_ansible(function: Callable[..., Any]) -> Callable[..., Any]:

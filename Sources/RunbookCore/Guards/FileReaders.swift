@@ -55,7 +55,9 @@ struct FileReaders {
 
   /// Whether the task's code has the file's name, once its values are filled in.
   func names(_ path: String, in id: TaskID) -> Bool {
-    guard let step = state.index.step(id.step), let name = UploadedDirectory.path(named: path).split(separator: "/").last else {
+    guard let step = state.index.step(id.step),
+      let name = UploadedDirectory.path(named: path).split(separator: "/").last
+    else {
       return false
     }
     var texts = step.codes.map(\.text)

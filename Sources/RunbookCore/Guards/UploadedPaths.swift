@@ -1,7 +1,10 @@
 extension FileTransfer {
   /// The name by which `LocalFiles` knows the file or directory at this path.
   package func name(at path: String) -> String {
-    if isDirectory { return UploadedDirectory(path: path.hasSuffix("/") ? path : path + "/", patterns: patterns).name }
+    if isDirectory {
+      return UploadedDirectory(path: path.hasSuffix("/") ? path : path + "/", patterns: patterns)
+        .name
+    }
     return UploadedDirectory(name: path) == nil ? path : path + (path.hasSuffix("/") ? "." : "/.")
   }
 }

@@ -131,7 +131,9 @@ package struct Divergence: Sendable {
 
   private func hostsWithOtherColumns(for step: Step) -> [String] {
     guard let group = step.group, before.binding != after.binding else { return [] }
-    let forTemplate = Set(before.binding.changedVariables(readBy: step, on: before.pool(of: group), in: after.binding).map(\.host))
+    let forTemplate = Set(
+      before.binding.changedVariables(readBy: step, on: before.pool(of: group), in: after.binding)
+        .map(\.host))
     return before.pool(of: group).filter {
       forTemplate.contains($0) || before.hostVariables(of: $0) != after.hostVariables(of: $0)
     }
@@ -151,7 +153,8 @@ package struct Divergence: Sendable {
   }
 
   private func readsOtherColumn(_ step: Step, on host: String, at place: Instance) -> Bool {
-    !before.tasks(of: place, for: host).isEmpty && before.readsOtherVariable(step, on: host, in: after)
+    !before.tasks(of: place, for: host).isEmpty
+      && before.readsOtherVariable(step, on: host, in: after)
   }
 
   // MARK: - Blocks

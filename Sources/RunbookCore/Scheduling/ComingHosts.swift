@@ -13,6 +13,7 @@ extension RunState {
     )
     let runsOnThem: Bool = index.paths(in: node.id).contains { path in
       index.part(of: path, { $0.group }) == node.loop?.group && index.delegates[path] == nil
+        && index.part(of: path, { $0.runsOnEngine }) == false
     }
     let own: Int = step.batch[depth] - 1
     guard runsOnThem, let batches = iterations[loop], batches.indices.contains(own) else {

@@ -32,7 +32,8 @@ final class AttemptTracker {
   }
 
   func isTracked(_ key: AttemptKey) -> Bool {
-    followers[key] != nil || uploads.contains(key) || downloads.contains(key) || renderings.contains(key)
+    followers[key] != nil || uploads.contains(key) || downloads.contains(key)
+      || renderings.contains(key)
   }
 
   func isHeldBack(_ key: AttemptKey) -> Bool { followers[key]?.state == .heldBack }
@@ -60,7 +61,9 @@ final class AttemptTracker {
       close(key, end)
       return context.requestTurn()
     }
-    if attempt.attempt.purpose == .forward, run.state.index.step(attempt.task.step)?.jinjaTemplate != nil {
+    if attempt.attempt.purpose == .forward,
+      run.state.index.step(attempt.task.step)?.jinjaTemplate != nil
+    {
       return render(key, of: attempt.task)
     }
     guard attempt.attempt.purpose == .forward,
@@ -73,7 +76,9 @@ final class AttemptTracker {
   private func render(_ key: AttemptKey, of task: TaskID) {
     followers[key] = nil
     do {
-      if let job = try secrets.builder.templateJob(for: task) { renderings.begin(key, on: run.state.site(of: task), job) }
+      if let job = try secrets.builder.templateJob(for: task) {
+        renderings.begin(key, on: run.state.site(of: task), job)
+      }
     } catch {
       close(key, ExchangeEnd(verdict: .notStarted(error.text)))
       context.requestTurn()
@@ -83,7 +88,8 @@ final class AttemptTracker {
   func rendered(_ key: AttemptKey, _ result: Result<String, TemplateProblem>) {
     guard renderings.contains(key) else { return }
     switch result {
-    case .failure(let problem): close(key, ExchangeEnd(verdict: .notStarted(problem.text(maskedBy: secrets.vault.redactor))))
+    case .failure(let problem):
+      close(key, ExchangeEnd(verdict: .notStarted(problem.text(maskedBy: secrets.vault.redactor))))
     case .success(let text):
       run.afterCommit {
         if self.renderings.contains(key), let attempt = self.run.state.attempts[key] {
@@ -105,13 +111,18 @@ final class AttemptTracker {
     }
   }
 
-  private func send(_ key: AttemptKey, _ attempt: AttemptState, values: [String: String] = [:], rendered: String? = nil) {
+  private func send(
+    _ key: AttemptKey, _ attempt: AttemptState, values: [String: String] = [:],
+    rendered: String? = nil
+  ) {
     guard let link = hosts[run.state.site(of: attempt.task)],
       var exchange = secrets.builder.exchange(
         for: attempt.task, attempt.attempt, now: context.clock.now())
     else { return }
     exchange.environment.merge(values) { $1 }
-    if let rendered { exchange = secrets.builder.adding(rendered: rendered, to: exchange, of: attempt.task) }
+    if let rendered {
+      exchange = secrets.builder.adding(rendered: rendered, to: exchange, of: attempt.task)
+    }
     if let problem = exchange.problem {
       // An earlier owner died before sending the attempt, and this owner can't read a secret that it needs.
       close(key, ExchangeEnd(verdict: .notStarted(problem)))

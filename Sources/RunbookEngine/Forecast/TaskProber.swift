@@ -156,8 +156,11 @@ actor TaskProber {
     var questions = builder.questions(for: id, key: "", localText: text, listing: source?.listing)
     switch await render(id, builder) {
     case .failure(let problem)?:
-      return .observed([.taskEnded(id, .failed(.notStarted(problem.text(maskedBy: vault.redactor))))])
-    case .success(let rendered)?: questions = questions.map { builder.adding(rendered: rendered, to: $0, of: id) }
+      return .observed([
+        .taskEnded(id, .failed(.notStarted(problem.text(maskedBy: vault.redactor))))
+      ])
+    case .success(let rendered)?:
+      questions = questions.map { builder.adding(rendered: rendered, to: $0, of: id) }
     case nil: break
     }
     var reply = try await ask(questions, for: id)
@@ -169,7 +172,8 @@ actor TaskProber {
           redactor: vault.redactor, hasSecret: builder.writesSecret(id, step),
           unreadable: unreadable,
           privacy: step.jinjaTemplate == nil
-            ? DiffPrivacy(of: id, step, uploading: source?.digest.mode, in: state) : DiffPrivacy(step, renderedWithMasks: masked))
+            ? DiffPrivacy(of: id, step, uploading: source?.digest.mode, in: state)
+            : DiffPrivacy(step, renderedWithMasks: masked))
         if let path = path.map(UploadedDirectory.path(named:)), let listing = source?.listing {
           row.change = try await change(of: listing, in: path, answer, difference, id, builder)
         } else if !step.hasDirectory {
@@ -206,8 +210,12 @@ actor TaskProber {
   }
 
   /// Nil unless the task writes a template.
-  private func render(_ id: TaskID, _ builder: ExchangeBuilder, isMasked: Bool = false) async -> Result<String, TemplateProblem>? {
-    do { return await (try builder.templateJob(for: id, isMasked: isMasked))?.render(with: files) } catch { return .failure(error) }
+  private func render(_ id: TaskID, _ builder: ExchangeBuilder, isMasked: Bool = false) async
+    -> Result<String, TemplateProblem>?
+  {
+    do {
+      return await (try builder.templateJob(for: id, isMasked: isMasked))?.render(with: files)
+    } catch { return .failure(error) }
   }
 
   /// The checks that read the outputs in the reply. Nil if there are none, or an output is invalid or secret.

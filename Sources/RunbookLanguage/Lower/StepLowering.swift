@@ -67,7 +67,8 @@ struct StepLowering: FilePass {
     if case .write(let write)? = syntax.action, case .file(let path, _)? = write.content {
       step.sourceMode = path.literal.flatMap(loader.text)?.privateMode
     }
-    for mode in (step.jinjaTemplate?.files ?? []).compactMap({ loader.text($0.path)?.privateMode }) {
+    for mode in (step.jinjaTemplate?.files ?? []).compactMap({ loader.text($0.path)?.privateMode })
+    {
       step.sourceMode = mode & (step.sourceMode ?? mode)
     }
     if case .write(_, .code(let code), _, _)? = action {

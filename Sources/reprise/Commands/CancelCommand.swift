@@ -13,8 +13,8 @@ struct CancelCommand: Command {
       reprise cancel 7f3c                               stop its actions now
       reprise cancel 7f3c && reprise rollback 7f3c      and undo what it did
 
-      Actions get SIGTERM, and ten seconds later SIGKILL. The run's changes remain: `reprise \
-      resume` can still continue it, and `reprise rollback` undoes it. Exits with 0 once the run \
+      Actions get SIGTERM, and ten seconds later SIGKILL. The run's changes remain, except those with \
+      `rollback at end or failure`: `reprise resume` can still continue it, and `reprise rollback` undoes it. Exits with 0 once the run \
       is cancelled, or 75 if its process does not respond within a minute.
       """)
 

@@ -14,8 +14,8 @@ struct CloseCommand: Command {
 
       Use this for a run that will never be resumed. It stops running actions, releases locks and \
       removes the run's state from its hosts. Unreachable hosts are listed; `reprise gc` cleans \
-      them up later. The run's changes remain, and `reprise rollback` can still undo them. The \
-      history records who closed it.
+      them up later. The run's changes remain, except those with `rollback at end or failure`, and \
+      `reprise rollback` can still undo them. The history records who closed it.
       """)
 
   static let isOutputOnly = false
