@@ -14,17 +14,20 @@ extension SupervisorProgram {
 
   /// `_is_fresh SECONDS`: the shell has exactly the groups that its account has now, and none of the files that admit a
   /// login or set it up has changed for that long. The directories stand for files that are replaced or removed.
+  /// The host's turn waits for it, so it starts only two programs: `/proc/self` has the time at which `stat` ran.
   private static let freshness: String = """
-    _is_fresh() (
-    exec 2>/dev/null
-    _own=$(id -G) && _due=$(id -G "${LOGNAME:-$USER}") && _now=$(date +%s) || exit
-    for _one in $_own; do case " $_due " in *" $_one "*) ;; *) exit 1 ;; esac; done
-    for _one in $_due; do case " $_own " in *" $_one "*) ;; *) exit 1 ;; esac; done
-    _times=$(stat -L -c %Z /etc /etc/environment /etc/profile /etc/*shrc /etc/default/locale /run/nologin \
-    /etc/profile.d /etc/profile.d/* /etc/zsh/* /etc/pam.d/* /etc/security/* /etc/security/*.d/* /etc/ssh/* /etc/ssh/*.d/* \
-    ~/.*shrc ~/.*env* ~/.*profile ~/.ssh/authorized_keys* ~/.ssh/environment ~/.ssh/rc)
-    [ "$_times" ] || exit
-    for _one in $_times; do [ "$_one" -lt "$((_now - $1))" ] || exit; done
-    )
+    _own=$(id -G)
+    _is_fresh() {
+    _due=$(id -G "${LOGNAME:-$USER}") || return
+    for _one in $_own; do case " $_due " in *" $_one "*) ;; *) return 1 ;; esac; done
+    for _one in $_due; do case " $_own " in *" $_one "*) ;; *) return 1 ;; esac; done
+    set -- "$1" $(stat -L -c %Z /proc/self /etc /etc/environment /etc/profile /etc/*shrc /etc/default/locale \
+    /run/nologin /etc/profile.d /etc/profile.d/* /etc/zsh/* /etc/pam.d/* /etc/security/* /etc/security/*.d/* \
+    /etc/ssh/* /etc/ssh/*.d/* ~/.*shrc ~/.*env* ~/.*profile ~/.ssh/authorized_keys* ~/.ssh/environment ~/.ssh/rc)
+    [ $# -gt 2 ] && [ -e /proc/self ] || return
+    _since=$(($2 - $1))
+    shift 2
+    for _one; do [ "$_one" -lt "$_since" ] || return; done
+    } 2>/dev/null
     """
 }
