@@ -39,6 +39,30 @@ def test_a_failed_undo_comes_first_with_a_command_that_undoes_it(desk):
     assert host.notes() == ["grant", "revoke"]
 
 
+def test_a_close_that_leaves_it_in_effect_fails(desk):
+    (host,) = desk.add_hosts("db-1")
+    desk.write_steps(MIGRATION)
+    (host.home / "stuck").touch()
+    desk.run(status=1)
+    assert "is still in effect" in desk.reprise("close", "work", "--yes", status=1)
+
+
+def test_it_is_undone_for_a_host_that_is_left_behind_after_its_check_failed(desk):
+    (desk.runbooks / "hosts.txt").write_text("name,reprise_connection\ndb-1,local\ndb-2,local\n")
+    desk.write_steps(
+        """step allow for db {
+          run `touch "$host.granted"`
+          check `test "$host" = db-1`
+          rollback at end or failure anytime `test -e mended && rm -f "$host.granted"`
+        }
+        step migrate on db { check `true` }"""
+    )
+    desk.run(status=1)
+    (desk.runbooks / "mended").touch()
+    desk.reprise("resume", "work", "--without=db-2", "--yes")
+    assert not list(desk.runbooks.glob("*.granted"))
+
+
 def test_a_cancel_ends_the_action_first(desk):
     (host,) = desk.add_hosts("db-1")
     desk.write_steps(

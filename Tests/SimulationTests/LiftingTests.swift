@@ -47,6 +47,24 @@ struct LiftingTests {
     #expect(log.dropFirst(4) == ["grant", "migrate", "in", "revoke"])
   }
 
+  @Test(arguments: [
+    "rolling db by 1 { on failure continue up to 1\n phase work { STEPS } }",
+    "rolling db by 1 in parallel up to 1 { on failure continue up to 1\n phase work { STEPS } }",
+  ])
+  func doesNotLastForTheRestOfARollout(_ loop: String) async throws {
+    let steps = """
+      step allow on db { run `grant` rollback at end or failure `revoke` }
+      step migrate on db { run `migrate` rollback anytime `unmigrate` }
+      """
+    world.fail("migrate@db1")
+    let run = try world.simulate(loop.replacing("STEPS", with: steps), hosts: 2)
+    #expect(try await run.drive() == .ended(.failed))
+    #expect(log == ["grant", "migrate", "revoke", "grant", "migrate", "revoke"])
+    world.fail()
+    #expect(try await run.drive() == .ended(.succeeded))
+    #expect(world.log.dropFirst(6) == ["grant@db1", "migrate@db1", "revoke@db1"])
+  }
+
   @Test func aRollbackMakesItAgainAndUndoesItAfterwards() async throws {
     world.fail("migrate@db1", "unmigrate@db1")
     let run = try world.simulate(Self.body, hosts: 1)

@@ -429,7 +429,7 @@ extension PlanIndex {
 }
 
 extension PlanIndex.Node {
-  fileprivate var rollsBack: Bool {
+  var rollsBack: Bool {
     switch kind {
     case .step(let step): step.onFailure == .rollback
     case .sequence(let policy, _, _): policy == .rollback

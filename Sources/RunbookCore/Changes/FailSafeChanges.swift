@@ -50,17 +50,51 @@ extension RunState {
     }
   }
 
+  func hasFailedTask(in node: Int, _ scope: Instance) -> Bool {
+    tasks(in: node, scope).contains { tasks[$0]?.hasFailed == true }
+  }
+
+  /// Whether this owner has undone the change, and its block still has the failure that called for that.
+  func isLiftedForStandingFailure(_ change: TaskID) -> Bool {
+    guard let key = tasks[change]?.attempts.last, key.hasSuffix(".\(owner.epoch)"),
+      attempts[key]?.attempt.purpose == .rollback, let block = block(undoing: change)
+    else { return false }
+    return index.goesOn(afterFailureOf: block.parent)
+      && hasFailedTask(in: block.parent, block.scope)
+  }
+
+  /// The block at whose end the change is undone.
+  private func block(undoing change: TaskID) -> (child: Int, parent: Int, scope: Instance)? {
+    index.node(of: change.step).flatMap { node in
+      surroundings(of: node, batch: change.batch).first {
+        index[$0.parent].undoneAtEnd.contains(change.step)
+      }
+    }
+  }
+
   /// Whether the change's block has gone on after a failure, and has left work under the change to a resume.
   mutating func awaitsRetry(under change: TaskID) -> Bool {
-    guard !outages().isEmpty, let node = index.node(of: change.step),
-      let block = surroundings(of: node, batch: change.batch).first(where: {
-        index[$0.parent].undoneAtEnd.contains(change.step)
-      }),
+    guard !outages().isEmpty, let block = block(undoing: change),
       isUnfinished(block.scope, on: nil)
     else { return false }
     if isUnfinished(block.scope, on: change.host) { return true }
     // It also serves the hosts that have no such change of their own.
     let served: Set<String> = Set(steps[change.instance]?.hosts.compactMap(\.name) ?? [])
     return !outage(in: block.scope).hosts.isSubset(of: served)
+  }
+}
+
+extension PlanIndex {
+  /// Whether other work may start after the block, or one iteration of the loop, has failed and was not rolled back.
+  func goesOn(afterFailureOf block: Int) -> Bool {
+    for id in sequence(first: block, next: { self[$0].parent }) {
+      if self[id].rollsBack || isAlternative(id) { return false }
+      switch self[id].kind {
+      case .loop(let loop) where loop.width != nil || loop.onFailure == .continue: return true
+      case .sequence(.continue, _, _) where id != block: return true
+      default: continue
+      }
+    }
+    return false
   }
 }

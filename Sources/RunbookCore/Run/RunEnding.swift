@@ -5,6 +5,11 @@ package enum RunEnding: Codable, Hashable, Sendable {
 }
 
 extension StopReason {
+  /// Also true if the journal may be an old copy. The run must then undo nothing, but has to say what is in effect.
+  package var isTrouble: Bool {
+    if case .stateUnusable = self { true } else { isSetback }
+  }
+
   /// The run has stopped because something has gone wrong, and not to wait or because it was told to.
   package var isSetback: Bool {
     switch self {

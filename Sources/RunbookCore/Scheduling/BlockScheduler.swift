@@ -124,7 +124,7 @@ struct BlockScheduler {
       case .failed:
         hasFailed = true
         if policy != .continue, !continues(pass.state.index[child], batch) {
-          return fail(node, instance, atItsEnd, &pass)
+          return fail(node, instance, atItsEnd, mayStart: mayStart, &pass)
         }
       case .active, .idle:
         return progress
@@ -132,17 +132,18 @@ struct BlockScheduler {
       position += 1
     }
     if isAlternative, pass.state.hasStepThatRanNowhere(in: node.id, instance) {
-      return fail(node, instance, atItsEnd, &pass)
+      return fail(node, instance, atItsEnd, mayStart: mayStart, &pass)
     }
     // The cursor remembers that `leave` has finished; finding that out again would scan all tasks.
     if !node.undoneAtEnd.isEmpty, position == node.children.count {
       let progress = RollbackScheduler.leave(node, instance, mayStart: mayStart, &pass)
       guard progress == .ended else {
-        return progress == .failed ? fail(node, instance, atItsEnd, &pass) : progress
+        return progress == .failed
+          ? fail(node, instance, atItsEnd, mayStart: mayStart, &pass) : progress
       }
       if !hasFailed { pass.state.cache.cursors[instance] = position + 1 }
     }
-    return hasFailed ? fail(node, instance, atItsEnd, &pass) : .ended
+    return hasFailed ? fail(node, instance, atItsEnd, mayStart: mayStart, &pass) : .ended
   }
 
   /// Whether the block continues after this child failed: true for a step with `on failure continue`, and for
@@ -156,11 +157,12 @@ struct BlockScheduler {
   }
 
   private func fail(
-    _ node: PlanIndex.Node, _ instance: Instance, _ policy: FailurePolicy,
+    _ node: PlanIndex.Node, _ instance: Instance, _ policy: FailurePolicy, mayStart: Bool,
     _ pass: inout SchedulingPass
   ) -> Advancement {
     switch policy {
-    case .stop, .continue: return .failed
+    case .stop, .continue:
+      return Lifting.leaves(failed: node, instance, mayStart: mayStart, &pass) ? .failed : .active
     case .rollback:
       guard pass.state.cancelledBy == nil, !pass.state.holdsRollback(of: node.id, instance) else {
         return .failed

@@ -26,13 +26,33 @@ enum Lifting {
   /// Undoes the changes, the last one first. One that is stuck does not keep the others in place. Returns true once
   /// nothing more can be done.
   static func finishes(_ pass: inout SchedulingPass) -> Bool {
-    for group in Reinstatement.inOrder(Set(pass.state.standingFailSafeChanges), pass.state.index)
-      .reversed()
-    {
+    undo(pass.state.standingFailSafeChanges, mayStart: true, &pass)
+  }
+
+  /// Undoes the changes of a block that has stopped at a failure, if the run goes on elsewhere. Otherwise they would
+  /// last for the rest of a rollout. Returns true once nothing more can be done.
+  static func leaves(
+    failed node: PlanIndex.Node, _ scope: Instance, mayStart: Bool, _ pass: inout SchedulingPass
+  ) -> Bool {
+    guard pass.waits, node.undoneAtEnd.contains(where: pass.state.index.undoneOnFailure.contains),
+      pass.state.index.goesOn(afterFailureOf: node.id),
+      pass.state.hasFailedTask(in: node.id, scope)
+    else { return true }
+    let own: [TaskID] = pass.state.standingFailSafeChanges.filter {
+      node.undoneAtEnd.contains($0.step) && $0.batch.starts(with: scope.batch)
+    }
+    return undo(own, mayStart: mayStart && !pass.gate.isHeld, &pass)
+  }
+
+  private static func undo(_ changes: [TaskID], mayStart: Bool, _ pass: inout SchedulingPass)
+    -> Bool
+  {
+    for group in Reinstatement.inOrder(Set(changes), pass.state.index).reversed() {
       let atWork: Set<Instance> = pass.state.placesAtWork
       var isBusy: Bool = false
       for id in group
-      where pass.state.tasks[id]?.isBeingUndone == true || mayLift(id, besides: atWork, pass.state)
+      where pass.state.tasks[id]?.isBeingUndone == true
+        || mayStart && mayLift(id, besides: atWork, pass.state)
       {
         if lift(id, &pass) { isBusy = true }
       }
@@ -97,6 +117,6 @@ enum Lifting {
   static func isComing(_ id: TaskID, _ state: inout RunState) -> Bool {
     state.lifted.contains(id) && state.tasks[id]?.rollbackSkippedBy == nil
       && !Participation(of: id, in: state).isLeftOut
-      && !state.awaitsRetry(under: id)
+      && !state.awaitsRetry(under: id) && !state.isLiftedForStandingFailure(id)
   }
 }

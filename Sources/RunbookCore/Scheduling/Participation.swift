@@ -149,7 +149,8 @@ private struct Reasons {
   func outOfReach(_ id: TaskID) -> Participation? {
     guard let reason = leftBehind(id) else { return nil }
     let isOwed =
-      state.index.undoneOnFailure.contains(id.step) && state.tasks[id]?.hasSucceeded == true
+      state.index.undoneOnFailure.contains(id.step)
+      && state.tasks[id].map { $0.hasSucceeded || $0.isTouched } == true
     return isOwed ? leftBehind(state.site(of: id).name) : reason
   }
 

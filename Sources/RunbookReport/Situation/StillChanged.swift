@@ -29,7 +29,7 @@ package struct StillChanged: Sendable {
   init(_ state: RunState, isRunning: Bool, _ evidence: RunEvidence?) {
     let isAtRest = !isRunning || state.question != nil
     let hasFailed =
-      state.outcome.map { $0 != .succeeded } ?? (state.owner.stopReason?.isSetback == true)
+      state.outcome.map { $0 != .succeeded } ?? (state.owner.stopReason?.isTrouble == true)
     let standing = hasFailed ? state.standingFailSafeChanges : []
     let atWork = standing.isEmpty ? [] : state.placesAtWork
     exposed = standing.map { ($0, Self.reason(forExposed: $0, atWork: atWork, state)) }

@@ -48,7 +48,9 @@ struct CloseCommand: Command {
     let status = try await WatchedRun(session: session, expected: [:]).drive(manner)
     let after = try await store.find(summary.id)
     let done = conclude(after, wasOver: false)
-    return after.isOver ? done : status
+    // A script must not take a grant for revoked.
+    let isExposed: Bool = try await !store.state(of: summary.id).standingFailSafeChanges.isEmpty
+    return after.isOver ? (isExposed ? .failed : done) : status
   }
 
   /// Unless `wasOver`, the closing lines have already been printed.
