@@ -105,8 +105,26 @@ static const struct {
   {"Templates/inventory.py", (Text){
 #embed "Templates/inventory.py" suffix(, 0)
   }},
-  {"Templates/jinja.py", (Text){
-#embed "Templates/jinja.py" suffix(, 0)
+  {"Templates/reprise_templates/environment.py", (Text){
+#embed "Templates/reprise_templates/environment.py" suffix(, 0)
+  }},
+  {"Templates/reprise_templates/expressions.py", (Text){
+#embed "Templates/reprise_templates/expressions.py" suffix(, 0)
+  }},
+  {"Templates/reprise_templates/server.py", (Text){
+#embed "Templates/reprise_templates/server.py" suffix(, 0)
+  }},
+  {"Templates/reprise_templates/syntax.py", (Text){
+#embed "Templates/reprise_templates/syntax.py" suffix(, 0)
+  }},
+  {"Templates/reprise_templates/templates.py", (Text){
+#embed "Templates/reprise_templates/templates.py" suffix(, 0)
+  }},
+  {"Templates/reprise_templates/values.py", (Text){
+#embed "Templates/reprise_templates/values.py" suffix(, 0)
+  }},
+  {"Templates/reprise_templates/variables.py", (Text){
+#embed "Templates/reprise_templates/variables.py" suffix(, 0)
   }},
   {"Web/openapi.yaml", (Text){
 #embed "Web/openapi.yaml" suffix(, 0)

@@ -36,7 +36,10 @@ package enum Resource {
   package static let supervisor: [UInt8] = bytes(of: "Supervisor/supervisor.sh")
 
   package static let inventory: [UInt8] = bytes(of: "Templates/inventory.py")
-  package static let jinja: [UInt8] = bytes(of: "Templates/jinja.py")
+  /// The Python package `reprise_templates`. Each module imports only those before it.
+  package static let templateModules: [(name: String, text: [UInt8])] = [
+    "values", "environment", "syntax", "expressions", "variables", "templates", "server",
+  ].map { ($0, bytes(of: "Templates/reprise_templates/\($0).py")) }
 
   package static let openAPI: [UInt8] = bytes(of: "Web/openapi.yaml")
   package static let pageStyle: [UInt8] = bytes(of: "Web/page.css")

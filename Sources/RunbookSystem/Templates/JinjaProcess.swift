@@ -1,7 +1,7 @@
 import Glibc
 import RunbookCore
 
-/// The Python process that runs `jinja.py`. It starts with the first request, and ends when this program does.
+/// The Python process that runs `reprise_templates/server.py`. It starts with the first request, and ends when this program does.
 ///
 /// Requests hold secrets, so they travel only through its standard input.
 struct JinjaProcess {
@@ -46,17 +46,30 @@ struct JinjaProcess {
     }
   }
 
+  /// Takes the modules from the first line of its input, so that none has to be installed.
+  private static let loader: String = """
+    import json, os, types
+    os.chdir("/")
+    for name, text in [("", "")] + json.loads(sys.stdin.buffer.readline()):
+        name = ("reprise_templates." + name).rstrip(".")
+        module = sys.modules[name] = types.ModuleType(name)
+        exec(compile(text, name, "exec"), vars(module))
+    module.serve()
+    """
+
   private mutating func start(_ traffic: inout PipeTraffic) throws(Failure) -> ProcessPipes {
-    // The code would fill the list of processes if it were an argument.
-    let command: [String] = AnsiblePython.command(
-      running: "import os; os.chdir('/'); exec(sys.stdin.buffer.read(\(Resource.jinja.count)))")
+    let command: [String] = AnsiblePython.command(running: Self.loader)
     switch ProcessPipes.start(
       command[0], Array(command.dropFirst()), environment: ["LC_ALL": "C.UTF-8"])
     {
     case .failure(.system(let code)):
       throw .ended("\(command[0]) can't be started (\(systemMessage(code)))")
     case .success(let started):
-      traffic.queue(Resource.jinja)
+      var modules: JSONWriter = JSONWriter()
+      modules.array(Resource.templateModules) {
+        [$1.name, String(decoding: $1.text, as: UTF8.self)].write(to: &$0)
+      }
+      traffic.queue(modules.bytes + [0x0A])
       pipes = started
       return started
     }
