@@ -72,6 +72,14 @@ def test_an_output_stands_for_a_fact(desk):
     assert written(desk) == "of web-1 of web-2"
 
 
+def test_an_output_that_stands_for_a_fact_may_print_json(desk):
+    template = "{{ ansible_eth1.ipv4.address }} {{ hostvars['web-2'].ansible_eth1.ipv4.address }}"
+    code = """printf '{"ipv4": {"address": "{{ %s }}"}}' "$host" """
+    site(desk, template, f"step find on web {{ output ansible_eth1 from `{code}` }}")
+    desk.run()
+    assert written(desk) == "{{ web-1 }} {{ web-2 }}"
+
+
 def test_an_output_hides_a_variable_only_on_its_hosts(desk):
     template = "{% for name in groups.all %}{{ hostvars[name].role }} {% endfor %}"
     site(desk, template, "step find on web { output role from `echo new` }")

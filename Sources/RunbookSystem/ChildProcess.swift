@@ -114,6 +114,7 @@ package struct ChildProcess: Sendable {
 
   /// Kills the child and its process group, and reaps the child.
   package func killAndReap() {
+    precondition(pid > 0, "a signal to \(pid) would reach other processes")
     kill(-pid, SIGKILL)
     kill(pid, SIGKILL)
     var status: Int32 = 0

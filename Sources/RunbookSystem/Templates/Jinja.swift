@@ -5,7 +5,7 @@ import Synchronization
 
 /// Parses and renders templates with Jinja2. One process serves the whole program, one request at a time.
 package enum Jinja {
-  private static let process: Mutex<JinjaProcess> = Mutex(JinjaProcess())
+  private static let shared: Shared = Shared()
   /// Renderings wait here, and not each on a thread of its own.
   private static let queue: DispatchQueue = DispatchQueue(label: "templates")
 
@@ -64,7 +64,7 @@ package enum Jinja {
     isCancelled: () -> Bool = { false },
     _ fields: (inout JSONWriter) -> Void
   ) throws(TemplateProblem) -> JSON {
-    let result: Result<JSON, JinjaProcess.Failure> = process.withLock { process in
+    let result: Result<JSON, JinjaProcess.Failure> = shared.process.withLock { process in
       Result { () throws(JinjaProcess.Failure) in
         try process.ask(with: inventory, isCancelled: isCancelled, fields)
       }
@@ -81,6 +81,12 @@ package enum Jinja {
   }
 
   private static func line(of object: JSON) -> Int { object["line"]?.text.flatMap { Int($0) } ?? 1 }
+}
+
+/// A class because Swift 6.3's optimizer fills a static `Mutex<JinjaProcess>` with zeros instead of its initial value. That
+/// reads as a process with the ID 0, to which a signal reaches our whole process group.
+private final class Shared: Sendable {
+  let process: Mutex<JinjaProcess> = Mutex(JinjaProcess())
 }
 
 /// A class because the waiting task and the queue share one instance.

@@ -92,11 +92,11 @@ class Variables(Mapping):  # type: ignore[type-arg]
     def _look_up(self, name: str) -> Any:
         fleet, task = self._fleet, self._fleet.task
         if name in task["values"] and (self._host == task["host"] or name not in task["own"]):
-            return task["values"][name]
+            return as_fact(name, task["values"][name])
         if name in task["outputs"]:
             values = task["values"][name + "_by_host"]
             if self._host in values:
-                return values[self._host]
+                return as_fact(name, values[self._host])
             if self._host in task["outputs"][name]:
                 return Refused(
                     f"{self._host} has no value for `{name}` yet: read it before the `rolling`"
@@ -204,3 +204,13 @@ class HostVariables(Mapping):  # type: ignore[type-arg]
 
     def __repr__(self) -> str:
         return repr(dict(self))
+
+
+def as_fact(name: str, value: Any) -> Any:
+    """Many facts are mappings or lists, so an output that stands for one may print JSON."""
+    if not (isinstance(value, str) and value.startswith(("{", "[")) and FACT.fullmatch(name)):
+        return value
+    try:
+        return json.loads(value)
+    except ValueError as error:
+        return Refused(f"the output `{name}` is not JSON: {error}")
