@@ -97,7 +97,7 @@ enum EventSamples {
   }
 
   /// The number of cases that `name` knows.
-  static let caseCount = 79
+  static let caseCount = 81
 
   private static let runs: [Event] =
     [
