@@ -16,7 +16,8 @@ final class ScheduleYearTests {
   private var kills = 0
   private var lostRaces = 0
 
-  @Test(.enabled(if: PostgresServer.isInstalled), arguments: [false, true])
+  @Test(
+    .enabled(if: PostgresServer.isInstalled), arguments: Sample.isWhole ? [false, true] : [true])
   func startsEachDueTimeOnce(hasDowntime: Bool) async throws {
     let address = try PostgresServer.shared.database("year_\(hasDowntime)")
     let servers = [
