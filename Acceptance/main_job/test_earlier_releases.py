@@ -178,7 +178,7 @@ def test_a_stored_deployment_renders_its_stored_template(desk):
     desk.environment["STORED_TOKEN"] = "a stored token"
     (desk.directory / "ready").touch()
     desk.reprise("resume", "work")
-    assert (desk.directory / "lb-2.conf").read_text() == "[80, 443] a stored token web-1=20\n"
+    assert (desk.directory / "lb-2.conf").read_text() == "[80, 'h2'] a stored token web-1=20\n"
     assert not (desk.directory / "web-1.granted").exists()
     undone = desk.history("rollback", "step", "delegate")
     assert {("drain", "lb-1"), ("drain", "lb-2"), ("grant", None)} == set(undone)

@@ -4,14 +4,11 @@ Mappings keep their order, which a loop in a template shows, and the types of th
 `_meta.vaulted` names the variables that come from encrypted files, since those must not be stored with a run.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import runpy
 import sys
-from collections.abc import Iterator
-from typing import Any
+from typing import Any, Dict, Iterator, Set
 
 import yaml
 from ansible import constants
@@ -20,7 +17,7 @@ from ansible.parsing.dataloader import DataLoader
 # A run needs them to log in, so it stores them in any case.
 LOGIN = {"ansible_host", "ansible_user", "ansible_port"}
 
-vaulted: set[str] = set()
+vaulted: Set[str] = set()
 read_file, dumps = DataLoader._get_file_contents, json.dumps
 
 
@@ -36,7 +33,7 @@ def read_and_note(loader: Any, *arguments: Any, **options: Any) -> Any:
     return content, is_plain
 
 
-def names_in(document: dict[str, Any]) -> Iterator[str]:
+def names_in(document: Dict[str, Any]) -> Iterator[str]:
     """The variables of a file of variables, or of an inventory in YAML."""
     yield from document
     for group in map(mapping, document.values()):
@@ -46,7 +43,7 @@ def names_in(document: dict[str, Any]) -> Iterator[str]:
         yield from names_in(mapping(group.get("children")))
 
 
-def mapping(value: Any) -> dict[str, Any]:
+def mapping(value: Any) -> Dict[str, Any]:
     return value if isinstance(value, dict) else {}
 
 

@@ -29,6 +29,7 @@ struct TemplateVariables {
     let names: Set<String> = templates.reduce(into: []) {
       $0.formUnion(variables.names(readBy: $1.template, $1.table))
     }
+    variables.forgetQuotedWords(besides: templates.flatMap(\.table.meanings.keys))
     return variables.store(names)
   }
 
@@ -104,6 +105,14 @@ struct TemplateVariables {
       }
       examined = names
     }
+  }
+
+  /// Keeps only the references that name something. Any other word may be the password in `{{ a | default("…") }}`.
+  private mutating func forgetQuotedWords(besides values: [String]) {
+    var known: Set<String> = JinjaTemplate.indirections.union(JinjaTemplate.viewsOfFleet).union(
+      values)
+    for row in rows { known.formUnion(row.variables.keys) }
+    stored.references = stored.references.mapValues { $0.filter(known.contains) }
   }
 
   private func values(of name: String) -> Set<JSON> {

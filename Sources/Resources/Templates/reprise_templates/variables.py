@@ -108,7 +108,7 @@ class Variables(Mapping):  # type: ignore[type-arg]
             )
         if name in self._row:
             try:
-                value = self._evaluated(fleet.values[self._row[name]])
+                value = self._evaluated(fleet.values[self._row[name]], name)
                 require_defined(value, (Missing,) if IS_OLD_ANSIBLE else ())
                 return value
             except jinja2.UndefinedError as error:
@@ -144,19 +144,23 @@ class Variables(Mapping):  # type: ignore[type-arg]
             )
         return KeyError
 
-    def _evaluated(self, value: Any) -> Any:
+    def _evaluated(self, value: Any, name: str) -> Any:
         """A copy, so that a template which appends to a list does not change it for the next host."""
         if isinstance(value, list):
-            return [self._evaluated(member) for member in value]
+            return [self._evaluated(member, name) for member in value]
         if isinstance(value, dict):
             if "__ansible_unsafe" in value:
                 return value["__ansible_unsafe"]
             if "__refused" in value:
                 return Refused(value["__refused"])
             keys = (json.loads(key[6:]) if key.startswith("__key:") else key for key in value)
-            return {key: self._evaluated(member) for key, member in zip(keys, value.values())}
+            return {key: self._evaluated(member, name) for key, member in zip(keys, value.values())}
         if isinstance(value, str) and re.search(r"\{[{%#]", value):
-            return expression_of(value)(self)
+            try:
+                return expression_of(value)(self)
+            except Mistake as error:
+                # The rest of a mapping with a credential stays usable.
+                return Refused(f"in the variable `{name}`: {problem_of(error)}")
         return value
 
 
