@@ -15,6 +15,7 @@ folded: >
   {{ base }}
 enabled: "yes"
 nothing:
+when: 2024-01-02 03:04:05
 ports: {443: https, 80: http}
 next: "{{ zones.west + 1 }}"
 half: [1, "{{ nope }}"]
@@ -40,7 +41,7 @@ first:
 {{ '1.10' is version('1.9', '>') }} {{ 60 | random(seed=inventory_hostname) }} {{ range(3) }}
 {{ [{'a': 1}, {'a': 1}] | unique }} {{ zones | dict2items | first }} {{ 'ip' in hostvars['web-a'] }}
 {{ ports[80] }} {{ 443 in ports }} {{ ports | to_yaml }} {{ next | to_json }} {{ half | default('none') }}
-{{ ssl_private_key }} {{ ansible_host }} {{ hostvars[inventory_hostname]['ip'] }}
+{{ when }} {{ ssl_private_key }} {{ ansible_host }} {{ hostvars[inventory_hostname]['ip'] }}
 {{ groups.web | map('extract', hostvars) | map(attribute='zones.east', default='none') | list }}
 {% include 'part.j2' %}
 
@@ -96,7 +97,8 @@ def test_the_bytes_are_the_same(desk, project):
 @pytest.mark.parametrize(
     ("file", "text"),
     [
-        ("group_vars/web.yml", "dsn: hunter22\n"),
+        ("group_vars/web.yml", "<<: {dsn: {hunter22: admin}}\n"),
+        ("group_vars/web.json", '{\n\t"dsn": "hunter22"\n}'),
         ("hosts.ini", INVENTORY + "dsn=hunter22\n"),
         (
             "hosts.yml",

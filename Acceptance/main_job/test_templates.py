@@ -124,6 +124,21 @@ def test_lists_mappings_and_templates_of_an_ansible_inventory(desk):
     assert written(desk) == "web-1-v2-a=2;b=;10.0.0.9{{ base }}['web-2', 'web-1']"
 
 
+def test_a_key_may_hold_any_character(desk):
+    keys = [r"~ \.php$", 'say "hi"', r"C:\temp"]
+    site(desk, "{{ places | join('|') }}", hosts=ansible(places=dict.fromkeys(keys, 1)))
+    desk.run()
+    assert written(desk) == "|".join(keys)
+
+
+def test_a_value_that_ansible_has_masked_is_refused(desk):
+    hosts = ansible(dir="/srv/$REDACTED$/data")
+    site(desk, "{{ dir }}", hosts=hosts)
+    assert "masked by Ansible" in " ".join(desk.reprise("run", "work", status=1).split())
+    site(desk, "text", 'step look on web { check `test -d "$host_dir"` }', hosts=hosts)
+    assert "masked by Ansible" in desk.reprise("run", "work", status=65)
+
+
 def test_one_host_s_changes_to_a_list_do_not_reach_the_next(desk):
     template = (
         "{% set _ = seen.append(1) %}{% set _ = groups.web.append(1) %}{{ seen + groups.web }}"
@@ -275,6 +290,12 @@ def test_a_secret_output_can_be_written_after_a_resume(desk):
         {"db": {"user": "app", "password": "{{ kept.db | trim }}"}, "kept": {"db": "hunter22"}},
         {"db": {"user": "app", "password": "{{ unset | default('hunter22') }}"}},
         {"db": {"user": "app", "url": "postgres://app:hunter22@db/", "password": "none given"}},
+        {"db": {"user": "app", "password": "{{ live | ternary('hunter22', 'none') }}"}},
+        {"db": {"user": "app", "password": "{{ unset or kept }}"}, "kept": "hunter22"},
+        {
+            "db": {"user": "app", "url": "a://{{ u }}:{{ kept }}@db", "password": "none"},
+            "kept": "hunter22",
+        },
         {"db": {"user": "app", "password": {"__ansible_vault": "hunter22"}}},
     ],
 )

@@ -12,8 +12,8 @@ struct InventoryFile {
   let isOverride: Bool
   let declaration: InventoryDeclaration
   let sources: [SourceFile]
-  /// Templates need more than `ansible-inventory` prints: see inventory.py.
-  var isForTemplates: Bool = false
+  /// Whether `ansible-inventory` alone would print too little: see inventory.py.
+  var needsExactValues: Bool = false
 
   /// - Parameter runsAnsible: false for commands that execute nothing. Ansible runs inventory
   ///   scripts and plugins.
@@ -102,7 +102,7 @@ struct InventoryFile {
     let project: AnsibleProject = AnsibleProject(inventory: source)
     let extensions: [String] = hasOnlyData && !hasAnsiblesNames ? [AnsibleSource.readsINIFiles] : []
     let lister: [String] =
-      isForTemplates && AnsiblePython.isInstalled
+      needsExactValues && AnsiblePython.isInstalled
       ? AnsiblePython.command(running: String(decoding: Resource.inventory, as: UTF8.self))
       : ["ansible-inventory"]
     let command: [String] =
@@ -125,6 +125,11 @@ struct InventoryFile {
     }
     if program.exitStatus == 127 { return withoutAnsible("is not installed") }
     guard program.exitStatus == 0 else { return failure("failed", errors: program.errors) }
+    if !needsExactValues, program.output.firstRange(of: AnsibleSource.mask.utf8) != nil {
+      var exact: InventoryFile = self
+      exact.needsExactValues = true
+      return exact.export(source)
+    }
     if verbosity > 0,
       let script = AnsibleSource.readAsText(in: program.errors).first(where: Self.isScript)
     {

@@ -170,7 +170,7 @@ package struct RunbookDirectory {
       override ?? Path.join(Path.directory(of: declared.origin.file), declared.path)
     let file = InventoryFile(
       path: path, isOverride: override != nil, declaration: declared, sources: sources,
-      isForTemplates: !templates.isEmpty)
+      needsExactValues: !templates.isEmpty)
     return try file.read(runsAnsible: runsAnsible)
   }
 

@@ -9,8 +9,7 @@ struct TemplateVariables {
   private let groups: [TemplateInventory.Group]
   private var stored: TemplateInventory = TemplateInventory()
   private var rows: [(name: String, variables: [String: JSON], isSelected: Bool)] = []
-  /// The variables that come from a vault, and the variables or keys whose value a credential passes on.
-  private var credentials: Set<String>
+  private var credentials: InventoryCredentials
 
   /// - Parameters:
   ///   - selected: the positions of the rows that the plan's groups have.
@@ -36,7 +35,7 @@ struct TemplateVariables {
   private init(_ inventory: Inventory, _ selected: Set<Int>, _ declared: [TemplateInventory.Group])
   {
     self.inventory = inventory
-    credentials = inventory.vaultedVariables
+    credentials = InventoryCredentials(vaulted: inventory.vaultedVariables)
     let own: [TemplateInventory.Group]? = Self.ansibleGroups(of: inventory)
     var seen: Set<String> = []
     let named: [Int] = inventory.rows.indices.filter {
@@ -133,7 +132,7 @@ struct TemplateVariables {
     text.contains("{{") || text.contains("{%")
   }
 
-  private static func wordsInExpressions(of text: String) -> [String] {
+  static func wordsInExpressions(of text: String) -> [String] {
     let words: [String] = text.matches(of: /(?s)\{[{%].*?[%}]\}(?!\})/).flatMap {
       SecretFlow.words(of: String($0.0))
     }
@@ -147,18 +146,17 @@ struct TemplateVariables {
     var safe: [String: [JSON: String]] = [:]
     var known: Set<String>
     repeat {
-      known = credentials
+      known = credentials.sources
       for name in names {
         safe[name] = Dictionary(
           uniqueKeysWithValues: values(of: name).map { value in
             (
               value,
-              TemplateInventory.text(
-                of: withoutCredentials(value, at: name, isCredential: isCredential(name)))
+              TemplateInventory.text(of: credentials.removed(from: value, of: name))
             )
           })
       }
-    } while known != credentials
+    } while known != credentials.sources
     var positions: [String: Int] = [:]
     var omitted: Set<String> = []
     for row in rows where seesFleet || row.isSelected {
@@ -181,78 +179,5 @@ struct TemplateVariables {
     }
     if seesFleet { stored.groups = groups }
     return stored
-  }
-
-  private func isCredential(_ name: String) -> Bool {
-    credentials.contains(name) || Inventory.namesCredential(name)
-  }
-
-  /// - Parameter path: the variable and the keys that lead to the value.
-  private mutating func withoutCredentials(_ value: JSON, at path: String, isCredential: Bool)
-    -> JSON
-  {
-    if value["__ansible_vault"] != nil {
-      return Self.refusal(at: path, "is encrypted with Ansible Vault")
-    }
-    if let text = value.text ?? value["__ansible_unsafe"]?.text {
-      guard isCredential && Self.mayBeSecret(text, at: path) || Self.hasPassword(inURL: text) else {
-        return value
-      }
-      if case .string = value, isCredential, Self.isTemplate(text) {
-        credentials.formUnion(Self.sources(of: text))
-        if Self.onlyPassesOn(text) { return value }
-      }
-      let isVaulted: Bool = inventory.vaultedVariables.contains(String(path.prefix { $0 != "." }))
-      return Self.refusal(at: path, isVaulted ? "comes from a vault" : "holds a credential")
-    }
-    switch value {
-    case .array(let elements):
-      return .array(elements.map { withoutCredentials($0, at: path, isCredential: isCredential) })
-    case .object(let members):
-      return .object(
-        members.map { member in
-          let inner: String = path + "." + member.key
-          let isInner: Bool =
-            isCredential || credentials.contains(inner)
-            || Inventory.namesCredential(Inventory.cleaned(member.key))
-          return JSON.Member(
-            key: member.key,
-            value: withoutCredentials(member.value, at: inner, isCredential: isInner))
-        })
-    default: return value
-    }
-  }
-
-  /// False for a setting such as `PermitEmptyPasswords: no`, and for the path of a key's file.
-  private static func mayBeSecret(_ text: String, at path: String) -> Bool {
-    text.utf8.count >= Limits.leastSecretBytes && !["true", "false"].contains(text.lowercased())
-      && !(path.hasSuffix("private_key")
-        && text.wholeMatch(of: #/(?:\{\{[^}]*\}\})?/[^\n]*/#) != nil)
-  }
-
-  private static func hasPassword(inURL text: String) -> Bool {
-    text.contains("://") && text.contains(#/://[^/?#\s:]*:[^/?#\s{}]+@/#)
-  }
-
-  /// The variables, or their keys, whose value the expressions pass on: `a.b` and `c` in `{{ a.b | default(c) }}`.
-  private static func sources(of text: String) -> [String] {
-    text.matches(of: /(?:\{\{-?|\|\s*d(?:efault)?\()\s*([\w.]+)/).map { String($0.1) }
-  }
-
-  /// Whether the text is one expression that spells out no value of its own.
-  private static func onlyPassesOn(_ text: String) -> Bool {
-    text.wholeMatch(of: /\{\{\s*[A-Za-z_][^{}]*\}\}\s*/) != nil
-      && !text.contains(/(?:\bd(?:efault)?\(|else|or|~|\+)\s*["'][^"']{4}/)
-  }
-
-  private static func refusal(at path: String, _ reason: String) -> JSON {
-    let advice: String =
-      path.contains(".")
-      ? "write `{{ NAME }}` there, declare `secret NAME`, and add `with NAME` to the `content`"
-      : "declare `secret \(path)` in the runbook"
-    return [
-      "__refused": .string(
-        "the inventory's `\(path)` \(reason), so it is not stored with the run: \(advice)")
-    ]
   }
 }

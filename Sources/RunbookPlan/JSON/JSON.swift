@@ -72,7 +72,12 @@ extension JSON: JSONWritable {
     case .string(let text): json.string(text)
     case .array(let elements): elements.write(to: &json)
     case .object(let members):
-      json.object { for member in members { $0.fields((member.key, member.value)) } }
+      json.object { json in
+        for member in members {
+          json.key(member.key)
+          member.value.write(to: &json)
+        }
+      }
     }
   }
 }

@@ -116,7 +116,10 @@ struct JinjaProcess {
     }
     return [
       "rows": .object(inventory.rows.map(row)),
-      "values": .array(inventory.values.map { (try? JSONReader.parse($0.utf8)) ?? .null }),
+      "values": .array(
+        inventory.values.map {
+          (try? JSONReader.parse($0.utf8)) ?? ["__refused": "its stored value is not JSON"]
+        }),
       "groups": .object(
         inventory.groups.map { JSON.Member(key: $0.name, value: .array($0.hosts.map(JSON.string))) }
       ),

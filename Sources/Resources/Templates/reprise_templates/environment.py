@@ -30,7 +30,8 @@ ANSIBLE_TESTS = {
     "mathstuff": "contains isnan issubset issuperset nan subset superset",
 }
 HAS_ANSIBLE = importlib.util.find_spec("ansible") is not None
-# Before 2.19, Ansible turns a computed number into text, and a variable with an undefined part is undefined.
+# Before 2.19, Ansible turns a computed number into text and the text of a list into a list, prints tuples as they are, and
+# takes a variable with an undefined part for undefined.
 IS_OLD_ANSIBLE = HAS_ANSIBLE and bool(
     re.match(r"2\.(\d|1[0-8])\.", importlib.import_module("ansible.release").__version__)
 )
@@ -39,7 +40,7 @@ IS_OLD_ANSIBLE = HAS_ANSIBLE and bool(
 def new_environment(**options: Any) -> jinja2.Environment:
     environment = sandbox.SandboxedEnvironment(
         undefined=Missing,
-        finalize=lambda value: "" if value is None else unrolled(value),
+        finalize=printed,
         extensions=["jinja2.ext.do", "jinja2.ext.loopcontrols"],
         **{"trim_blocks": True, **options},
     )
@@ -50,6 +51,20 @@ def new_environment(**options: Any) -> jinja2.Environment:
         for name, function in list(table.items()):
             table[name] = table["ansible.builtin." + name] = as_in_ansible(function)
     return environment
+
+
+def printed(value: Any) -> Any:
+    if value is None:
+        return ""
+    return unrolled(value) if IS_OLD_ANSIBLE else with_lists(unrolled(value))
+
+
+def with_lists(value: Any) -> Any:
+    if isinstance(value, (list, tuple)):
+        return [with_lists(member) for member in value]
+    return (
+        {key: with_lists(own) for key, own in value.items()} if isinstance(value, dict) else value
+    )
 
 
 def from_ansible(kind: str, module: str, name: str) -> Callable[..., Any]:

@@ -60,7 +60,7 @@ def literal(text: str) -> Any:
     try:
         return (
             ast.literal_eval(text)
-            if text.startswith(("[", "{")) or text in ("True", "False")
+            if IS_OLD_ANSIBLE and (text.startswith(("[", "{")) or text in ("True", "False"))
             else text
         )
     except (ValueError, SyntaxError):

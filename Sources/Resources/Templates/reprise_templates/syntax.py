@@ -39,6 +39,9 @@ def words_of(tree: nodes.Template) -> tuple[set[str], set[str]]:
             taken.add(id(getattr(node, "arg", None)))
         else:
             other.add("ansible_" + key if key_of(node.node) == "ansible_facts" else key)
+    if any(name.name == "ansible_facts" for name in tree.find_all(nodes.Name)):
+        # As in `ansible_facts.get('os_family')`.
+        own |= {"ansible_" + word for word in other}
     return own, other
 
 

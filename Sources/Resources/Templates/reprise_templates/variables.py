@@ -137,10 +137,12 @@ class Variables(Mapping):  # type: ignore[type-arg]
                 f"the template does not name the variable `{name}`: add `with {name}` to its `content`"
             )
         if ANSIBLE_ONLY.fullmatch(name):
-            return Refused(f"Ansible's `{name}` is not supported")
+            return Refused(
+                f"Ansible's `{name}` is not supported: give it a value as an input or a variable"
+            )
         if FACT.fullmatch(name):
             return Refused(
-                f"`{name}` is one of Ansible's facts: read it with `output {name}`, or set it in the inventory"
+                f"`{name}` is one of Ansible's facts: read it with `output {name}`, or set it in the inventory and add `with {name}`"
             )
         return KeyError
 

@@ -40,6 +40,9 @@ package enum AnsibleSource {
       && (inner.contains(":") || word.first == "[" && word.last == "]")
   }
 
+  /// Recent releases of `ansible-inventory` print this for a vault's value, also where another variable happens to contain it.
+  package static let mask: String = "$REDACTED$"
+
   /// Without this setting, Ansible skips a source that it can't parse, and succeeds with the other hosts.
   package static let strictness: String = "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=true"
 

@@ -7,6 +7,7 @@ struct AnsibleVariables {
     case template = "a template that only Ansible can resolve"
     case structure = "neither text nor a list of words"
     case encrypted = "encrypted with Ansible Vault"
+    case masked = "masked by Ansible, since it contains a value of a vault"
     case password = "a password, which is never stored"
     case contested = "set by several groups, and `--export` drops the precedence of group_vars/"
     case ambiguous = "the name of several variables with different values"
@@ -15,6 +16,7 @@ struct AnsibleVariables {
       switch self {
       case .template, .structure: "give the variable a plain value, or use another one"
       case .encrypted, .password: "declare it as a `secret` instead"
+      case .masked: "export the inventory with `--output FILE`, which masks nothing"
       case .contested: "use `ansible-inventory --list` without `--export`"
       case .ambiguous: "upper case and special characters make no difference; rename all but one"
       }
@@ -80,6 +82,9 @@ struct AnsibleVariables {
   }
 
   private mutating func text(of value: JSON) throws(Obstacle) -> String {
+    if (value["__ansible_unsafe"] ?? value).text?.contains(AnsibleSource.mask) == true {
+      throw .masked
+    }
     if let literal = value["__ansible_unsafe"]?.text { return literal }
     if value["__ansible_vault"] != nil { throw .encrypted }
     if let text = value.text { return try resolved(text) }
