@@ -27,6 +27,12 @@ def test_every_example_passes(bench):
     assert said.count(" throwaway host") >= len(list(EXAMPLES.glob("*.runbook"))) - 1
 
 
+def test_the_release_passes_with_two_balancers_and_its_template(bench):
+    said = bench.reprise("release", f"--runbooks={EXAMPLES}", "--image=examples", status=0)
+    print(said)
+    assert "on 4 throwaway hosts" in said
+
+
 def test_rows_and_grants_of_postgresql_are_compared(bench):
     bench.write("runbooks/hosts.csv", "name,address,role\ndb-1,127.0.9.1,db\n")
     steps = """hosts db where role == "db"
