@@ -291,9 +291,10 @@ def test_a_secret_output_can_be_written_after_a_resume(desk):
         {"db": {"user": "app", "password": "{{ unset | default('hunter22') }}"}},
         {"db": {"user": "app", "url": "postgres://app:hunter22@db/", "password": "none given"}},
         {"db": {"user": "app", "password": "{{ live | ternary('hunter22', 'none') }}"}},
-        {"db": {"user": "app", "password": "{{ unset or kept }}"}, "kept": "hunter22"},
+        {"db": {"user": "app", "password": "{{ own or kept }}"}, "own": "", "kept": "hunter22"},
         {
             "db": {"user": "app", "url": "a://{{ u }}:{{ kept }}@db", "password": "none"},
+            "u": "app",
             "kept": "hunter22",
         },
         {"db": {"user": "app", "password": {"__ansible_vault": "hunter22"}}},
