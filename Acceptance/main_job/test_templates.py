@@ -266,6 +266,42 @@ def test_a_preview_hides_what_a_filter_makes_of_a_secret(desk):
     assert "+plain" in preview and SECRET.upper() not in preview and SECRET[::-1] not in preview
 
 
+COMPUTED = [SECRET.upper(), SECRET[::-1], SECRET[:9]]
+
+
+def test_what_a_filter_makes_of_a_secret_is_masked_also_after_a_resume(desk):
+    template = 'plain {{ inventory_hostname }}\na={{ token | upper }}\nb "{{ token | reverse }}"\n'
+    quote = """cat "$file"; sed 's/^a=//; s/^b //' "$file"; echo "$host"; test -e fixed"""
+    site(
+        desk,
+        template + "c: {{ token[:9] }};\n",
+        TOKEN,
+        f"step look for web {{ check `file=HERE/$host.conf; {quote}-too` }}",
+        listed=f' validate `file=$1; {quote.replace("-e ", "-e HERE/")}`',
+    )
+    screens = desk.reprise("run", "work", status=1)
+    (desk.directory / "fixed").touch()
+    screens += desk.reprise("resume", "work", status=1) + desk.reprise("resume", "work", status=1)
+    assert SECRET.upper() in written(desk) and "plain web-1" in stored(desk)
+    assert [text for text in COMPUTED if text in screens + stored(desk)] == []
+
+
+def test_the_ordinary_fields_of_a_secret_are_masked_only_with_their_lines(desk):
+    desk.environment["TOKEN"] = "postgres/Tr0ub4dor"
+    site(
+        desk,
+        "user {{ token.split('/')[0] }}\npassword {{ token.split('/')[1] }}\n",
+        TOKEN,
+        """step look for web {
+          run `cut -d ' ' -f 2 HERE/$host.conf`
+          output place from `echo "/var/lib/postgresql/$host"`
+          no rollback "it only prints"
+        }""",
+    )
+    desk.run()
+    assert "/var/lib/postgresql/web-1" in stored(desk) and "Tr0ub4dor" not in stored(desk)
+
+
 @pytest.mark.parametrize("key", ["token", "token | upper"])
 def test_a_message_does_not_quote_a_secret(desk, key):
     site(desk, "{{ groups[%s] }}" % key, TOKEN)

@@ -111,6 +111,9 @@ static const struct {
   {"Templates/reprise_templates/expressions.py", (Text){
 #embed "Templates/reprise_templates/expressions.py" suffix(, 0)
   }},
+  {"Templates/reprise_templates/secrecy.py", (Text){
+#embed "Templates/reprise_templates/secrecy.py" suffix(, 0)
+  }},
   {"Templates/reprise_templates/server.py", (Text){
 #embed "Templates/reprise_templates/server.py" suffix(, 0)
   }},

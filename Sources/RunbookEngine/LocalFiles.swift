@@ -25,7 +25,7 @@ package protocol LocalFiles: Sendable {
   /// Copies a host's file to `path` and verifies it, continuing where an earlier call stopped.
   func download(_ source: RemoteFile, to path: String) async throws(DownloadProblem) -> FileDigest
   /// The text of a template for one task.
-  func render(_ job: TemplateJob) async throws(TemplateProblem) -> String
+  func render(_ job: TemplateJob) async throws(TemplateProblem) -> Rendering
 }
 
 extension LocalFiles {
@@ -56,7 +56,7 @@ extension LocalFiles {
 
 /// Simulated machines have no directories, and run no Jinja2.
 extension LocalFiles {
-  package func render(_ job: TemplateJob) async throws(TemplateProblem) -> String {
+  package func render(_ job: TemplateJob) async throws(TemplateProblem) -> Rendering {
     throw .unavailable("no program can be run here")
   }
 

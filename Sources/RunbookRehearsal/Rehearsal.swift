@@ -312,7 +312,7 @@ extension Rehearsal.End {
 private struct RehearsedFiles: LocalFiles {
   func names(matching source: RemoteFile) -> [String] { ["file"] }
 
-  func render(_ job: TemplateJob) -> String { "" }
+  func render(_ job: TemplateJob) -> Rendering { Rendering(text: "") }
 
   /// Simulated hosts have only empty files.
   func download(_ source: RemoteFile, to path: String) -> FileDigest {

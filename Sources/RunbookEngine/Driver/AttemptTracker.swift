@@ -85,15 +85,16 @@ final class AttemptTracker {
     }
   }
 
-  func rendered(_ key: AttemptKey, _ result: Result<String, TemplateProblem>) {
+  func rendered(_ key: AttemptKey, _ result: Result<Rendering, TemplateProblem>) {
     guard renderings.contains(key) else { return }
     switch result {
     case .failure(let problem):
       close(key, ExchangeEnd(verdict: .notStarted(problem.text(maskedBy: secrets.vault.redactor))))
-    case .success(let text):
+    case .success(let rendering):
+      secrets.mask(rendering)
       run.afterCommit {
         if self.renderings.contains(key), let attempt = self.run.state.attempts[key] {
-          self.send(key, attempt, rendered: text)
+          self.send(key, attempt, rendered: rendering.text)
         }
       }
     }

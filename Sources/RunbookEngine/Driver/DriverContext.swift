@@ -17,7 +17,7 @@ final class DriverContext: Sendable {
     case uploadChecked(key: AttemptKey, ExchangeEnd.Verdict, answer: ProbeAnswer?)
     case packed(key: AttemptKey, Result<Parcel, LocalFileProblem>)
     case brought(key: AttemptKey, UploadProblem?)
-    case rendered(key: AttemptKey, Result<String, TemplateProblem>)
+    case rendered(key: AttemptKey, Result<Rendering, TemplateProblem>)
     case downloaded(key: AttemptKey, Result<[DownloadedFile], DownloadProblem>)
     case journalFailed(JournalError)
     /// A deadline has come; nil: there is something to do at once.

@@ -27,7 +27,7 @@ final class RenderTracker {
 }
 
 extension TemplateJob {
-  func render(with files: (any LocalFiles)?) async -> Result<String, TemplateProblem> {
+  func render(with files: (any LocalFiles)?) async -> Result<Rendering, TemplateProblem> {
     guard let files else { return .failure(.unavailable("no program can be run here")) }
     do { return .success(try await files.render(self)) } catch { return .failure(error) }
   }

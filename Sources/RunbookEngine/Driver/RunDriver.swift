@@ -115,6 +115,7 @@ package actor RunDriver {
     }
     if run.end == nil {
       await secrets.read(for: decisions.effects, fresh: fresh, isTracked: attempts.isTracked)
+      await secrets.maskEarlierRenderings()
     }
     if run.end == nil, let stop = stopReason(decisions) { leave(stop) }
     if run.end == nil, run.state.outcome == nil {

@@ -9,6 +9,10 @@ final class SecretKeeper {
     "it contains a secret, so it can't be stored; keep the secret out of it, or use an `input` if the value is not secret"
 
   private(set) var vault: SecretVault
+  /// The tasks whose template an earlier owner has rendered with secrets, and this one has not.
+  private var unrendered: [TaskID]
+  /// The vault's `count` at the last try to render those.
+  private var triedWith: Int = 0
   private let context: DriverContext
   private let run: RunRecorder
 
@@ -16,6 +20,10 @@ final class SecretKeeper {
     self.context = context
     self.run = run
     self.vault = vault
+    let templates: Set<StepPath> = Set(run.state.index.steps.filter { $0.jinjaTemplate != nil }.map(\.path))
+    unrendered =
+      templates.isEmpty || run.state.plan.secrets.isEmpty
+      ? [] : run.state.tasks.values.filter { templates.contains($0.id.step) && !$0.attempts.isEmpty }.map(\.id)
   }
 
   /// Do not keep the builder: while it exists, recording an event copies the run's state.
@@ -51,6 +59,23 @@ final class SecretKeeper {
             key: key, ExchangeEnd(verdict: .notStarted(reason)), mayLackOutput: false))
         context.requestTurn()
       }
+    }
+  }
+
+  func mask(_ rendering: Rendering) { vault.mask(rendering) }
+
+  /// Renders the templates of earlier owners again, because hosts may still print what those have computed from secrets.
+  /// A template whose secrets are not all known yet waits for a later call.
+  nonisolated(nonsending) func maskEarlierRenderings() async {
+    guard !unrendered.isEmpty, vault.count > triedWith else { return }
+    let tasks: [TaskID] = unrendered
+    (unrendered, triedWith) = ([], vault.count)
+    for id in tasks {
+      guard let job = try? builder.templateJob(for: id) else {
+        unrendered.append(id)
+        continue
+      }
+      if job.hasSecrets, case .success(let rendering) = await job.render(with: context.files) { mask(rendering) }
     }
   }
 

@@ -160,14 +160,14 @@ actor TaskProber {
         .taskEnded(id, .failed(.notStarted(problem.text(maskedBy: vault.redactor))))
       ])
     case .success(let rendered)?:
-      questions = questions.map { builder.adding(rendered: rendered, to: $0, of: id) }
+      questions = questions.map { builder.adding(rendered: rendered.text, to: $0, of: id) }
     case nil: break
     }
     var reply = try await ask(questions, for: id)
     if step.changesHost, reply.end.verdict == .complete {
       var row = ForecastRow(task: id, verdict: .wouldRun)
       if step.hasFile, let answer = reply.answers.last {
-        let masked = try? await render(id, builder, isMasked: true)?.get()
+        let masked = try? await render(id, builder, isMasked: true)?.get().text
         let difference = FileDifference(
           redactor: vault.redactor, hasSecret: builder.writesSecret(id, step),
           unreadable: unreadable,
@@ -211,7 +211,7 @@ actor TaskProber {
 
   /// Nil unless the task writes a template.
   private func render(_ id: TaskID, _ builder: ExchangeBuilder, isMasked: Bool = false) async
-    -> Result<String, TemplateProblem>?
+    -> Result<Rendering, TemplateProblem>?
   {
     do {
       return await (try builder.templateJob(for: id, isMasked: isMasked))?.render(with: files)

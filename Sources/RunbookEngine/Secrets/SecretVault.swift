@@ -69,6 +69,12 @@ package struct SecretVault: Sendable {
     }
   }
 
+  /// Masks what a template has computed from secrets.
+  mutating func mask(_ rendering: Rendering) { redactor.add(rendering.secrets.map { Array($0.utf8) }) }
+
+  /// How many secrets and secret outputs have a value.
+  var count: Int { values.count }
+
   /// Fingerprints those of `ids` that have a value; nil if none has.
   package func seal(_ ids: Set<SecretID>, salt: Int) -> SecretSeal? {
     let known = values.filter { ids.contains($0.key) }

@@ -14,6 +14,20 @@ package struct TemplateJob: Sendable {
   /// - `withheld`: the runbook's other values, so that the template is not given a variable of the same name instead;
   /// - `groups`: the runbook's groups that the template names.
   package let task: JSON
+
+  var hasSecrets: Bool { task["secrets"]?.elements?.isEmpty == false }
+}
+
+/// A template's text for one task.
+package struct Rendering: Sendable {
+  package let text: String
+  /// The lines and words that the template has computed from a secret. They are masked like the secret itself.
+  let secrets: [String]
+
+  package init(text: String, secrets: [String] = []) {
+    self.text = text
+    self.secrets = secrets
+  }
 }
 
 extension ExchangeBuilder {

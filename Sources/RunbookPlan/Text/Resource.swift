@@ -38,7 +38,7 @@ package enum Resource {
   package static let inventory: [UInt8] = bytes(of: "Templates/inventory.py")
   /// The Python package `reprise_templates`. Each module imports only those before it.
   package static let templateModules: [(name: String, text: [UInt8])] = [
-    "values", "environment", "syntax", "expressions", "variables", "templates", "server",
+    "values", "secrecy", "environment", "syntax", "expressions", "variables", "templates", "server",
   ].map { ($0, bytes(of: "Templates/reprise_templates/\($0).py")) }
 
   package static let openAPI: [UInt8] = bytes(of: "Web/openapi.yaml")

@@ -20,8 +20,7 @@ package enum Jinja {
   package static func outline(of files: [JinjaTemplate.File]) -> Result<
     JinjaOutline, TemplateProblem
   > {
-    func words(_ list: JSON?) -> [String] { (list?.elements ?? []).compactMap(\.text) }
-    return Result { () throws(TemplateProblem) in
+    Result { () throws(TemplateProblem) in
       let answer: JSON = try ask(about: files.first?.path ?? "") { $0.fields(("files", files)) }
       let includes: [JinjaOutline.Include] = (answer["includes"]?.elements ?? []).map {
         JinjaOutline.Include(
@@ -34,7 +33,7 @@ package enum Jinja {
     }
   }
 
-  package static func render(_ job: TemplateJob) async throws(TemplateProblem) -> String {
+  package static func render(_ job: TemplateJob) async throws(TemplateProblem) -> Rendering {
     let isCancelled: Flag = Flag()
     let result: Result<JSON, TemplateProblem> = await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
@@ -53,10 +52,11 @@ package enum Jinja {
     } onCancel: {
       isCancelled.set()
     }
-    guard case .string(let text)? = try result.get()["text"] else {
+    let answer: JSON = try result.get()
+    guard case .string(let text)? = answer["text"] else {
       throw .unavailable("its answer has no text")
     }
-    return text
+    return Rendering(text: text, secrets: words(answer["secrets"]))
   }
 
   private static func ask(
@@ -80,6 +80,8 @@ package enum Jinja {
     }
   }
 
+  private static func words(_ list: JSON?) -> [String] { (list?.elements ?? []).compactMap(\.text) }
+
   private static func line(of object: JSON) -> Int { object["line"]?.text.flatMap { Int($0) } ?? 1 }
 }
 
@@ -98,7 +100,7 @@ private final class Flag: Sendable {
 }
 
 extension LocalFileReading {
-  package func render(_ job: TemplateJob) async throws(TemplateProblem) -> String {
+  package func render(_ job: TemplateJob) async throws(TemplateProblem) -> Rendering {
     try await Jinja.render(job)
   }
 }

@@ -66,7 +66,7 @@ extension LocalHost: LocalFiles {
   }
 
   /// The sandbox reads no file, so it need not run in the container.
-  func render(_ job: TemplateJob) async throws(TemplateProblem) -> String {
+  func render(_ job: TemplateJob) async throws(TemplateProblem) -> Rendering {
     try await reading.render(job)
   }
 

@@ -3,7 +3,7 @@
 It reads one JSON request per line and writes one answer per line, until its input ends. JinjaProcess.swift is the other side.
 
   {"files": [FILE, …]}                 answers with what the templates look up and include
-  {"files": [FILE, …], "task": TASK}   answers with {"text": …}; TemplateJob.swift describes TASK
+  {"files": [FILE, …], "task": TASK}   answers with {"text": …, "secrets": […]}; TemplateJob.swift describes TASK
   {}                                   answers with Jinja2's version, and whether Ansible is installed
   {"inventory": …}                     in any request, replaces the inventory of this and later requests
 
@@ -20,11 +20,12 @@ import re
 import resource
 import sys
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import jinja2
 
 from .environment import HAS_ANSIBLE
+from .secrecy import computed_parts, with_masks
 from .templates import Templates
 from .values import problem_of
 
@@ -68,6 +69,10 @@ def answer(request: Json, inventory: Json) -> Json:
         return attempt(templates, lambda: {"text": templates.render(inventory, task)})
 
     result = render(with_masks(task) if task["isMasked"] else task)
+    if "text" in result and task["secrets"] and not task["isMasked"]:
+        masked = render(with_masks(task)).get("text", "")
+        sources = [request["files"], inventory]
+        result["secrets"] = computed_parts(result["text"], masked, task, sources)
     # A message may quote what a filter has made of a secret, in which the engine would not recognize it.
     is_safe = "problem" not in result or re.fullmatch(r"'\w+' is undefined", result["problem"])
     if not is_safe and task["secrets"] and render(with_masks(task)) != result:
@@ -82,18 +87,3 @@ def attempt(templates: Templates, work: Callable[[], Json]) -> Json:
         return work()
     except Exception as error:
         return templates.answer(error)
-
-
-def with_masks(task: Json) -> Json:
-    """The task with asterisks for its secrets, as the engine shows them."""
-
-    def masked(value: Any) -> Any:
-        if isinstance(value, dict):
-            return {host: masked(own) for host, own in value.items()}
-        return re.sub(b"[^\n]", b"*", value.encode()).decode()
-
-    values = task["values"]
-    return {
-        **task,
-        "values": {name: masked(v) if name in task["secrets"] else v for name, v in values.items()},
-    }
