@@ -1,7 +1,9 @@
 """A change with `rollback at end or failure` does not outlast a run that goes wrong."""
 
 import re
+import shlex
 
+import pytest
 from served import eventually
 
 GRANT = """
@@ -85,4 +87,20 @@ def test_it_stays_for_an_approver_and_goes_with_a_denial(desk):
     desk.run(status=75)
     assert host.notes() == ["grant"]
     desk.reprise("approve", "work", "ask", "--deny")
+    assert host.notes() == ["grant", "revoke"]
+
+
+@pytest.mark.parametrize("kind", ["at end or failure", "at end"])
+@pytest.mark.parametrize("options", [[], ["--accept", "allow"]])
+def test_a_correction_that_removes_its_step_undoes_it_first(desk, kind, options):
+    (host,) = desk.add_hosts("db-1")
+    ready = "step ready on db { check `test -e ~/fixed` }"
+    desk.write_steps(GRANT.replace("at end or failure", kind) + ready)
+    (host.home / "stuck").touch()
+    desk.run(status=1)
+    (host.home / "stuck").rename(host.home / "fixed")
+    desk.write_steps(ready)
+    text = desk.reprise("resume", "work", "--adopt", "--yes", *options, status=None)
+    assert "the temporary change of allow is in effect" in " ".join(text.split())
+    desk.reprise(*shlex.split(re.search(r"reprise (resume .*)", text)[1]))
     assert host.notes() == ["grant", "revoke"]

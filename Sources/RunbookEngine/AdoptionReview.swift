@@ -144,7 +144,7 @@ package struct AdoptionReview: Sendable {
     let names = problems.compactMap { problem -> String? in
       switch problem {
       case .rolledBack(let name), .rollbackBlock(let name), .rolling(let name), .moved(let name), .redelegated(let name),
-        .neverUndone(let name), .builtUpon(let name), .uncertainHosts(let name):
+        .neverUndone(let name), .undoRemoved(let name), .builtUpon(let name), .uncertainHosts(let name):
         name
       case .underway, .inDoubt, .locks, .pointOfNoReturn, .loop, .listReadAgain, .nameTaken, .hostRenamed, .hostReplaced, .hostReturns, .noValue:
         nil
@@ -366,8 +366,11 @@ package struct AdoptionReview: Sendable {
     }
   }
 
-  /// A change that is in effect must not move into a block that may be skipped: that block would never end.
+  /// A change that is in effect must keep its step, which undoes it. Nor may it move into a block that may be skipped: that block
+  /// would never end.
   private mutating func checkTemporaryChanges() {
+    let standing = state.temporaryChanges.filter { !state.isLeftBehind($0) }
+    problems += difference.removed.filter(Set(standing.map(\.step)).contains).map(AdoptionProblem.undoRemoved)
     let new = PlanIndex(adoption.plan)
     let owed = state.tasks.values.filter {
       $0.isTouched && $0.undo == .none && state.index.step($0.id.step)?.isUndoneAtEnd == true
@@ -484,6 +487,8 @@ package enum AdoptionProblem: Hashable, Sendable {
   case redelegated(StepPath)
   /// A step whose `rollback at end` is still to come has moved into a block that may be skipped.
   case neverUndone(StepPath)
+  /// A step whose `rollback at end` is still to come, or has failed, is removed.
+  case undoRemoved(StepPath)
   /// A step has been renamed to the name of one that an earlier adoption removed.
   case nameTaken(StepPath)
   /// A host on which the run has acted is listed under another name.

@@ -109,6 +109,10 @@ package struct ErrorText {
       return text(
         "\(step) is still to be undone at the end of its block, and the edited runbook moves it into one that may be skipped",
         "leave it where it was")
+    case .undoRemoved(let step):
+      return text(
+        "the temporary change of \(step) is in effect, and the edited runbook removes the step that would undo it",
+        "keep that step until this run has ended")
     case .nameTaken(let step):
       return text("an earlier step of run \(run) was called \(step)", "choose another name")
     case .hostRenamed(let old, let new):
