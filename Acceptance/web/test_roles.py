@@ -124,10 +124,13 @@ class Roles(ServedTest):
             member("dev, qa").submit("/start/deploy", do="run", **{"input-env": "qa"}).status, 303
         )
         self.assertEqual(len(member("qa").api("/runs?person=zoe@example.org")["items"]), 1)
-        # Starting a run has invited nobody, and a group's line admits nobody.
+        # Starting a run has invited nobody.
         self.assertEqual(place.reprise("invite"), listed)
-        secret = (place.directory / "state/people").read_text().split("\tread")[0][-32:]
-        place.client(secret).api("/runs", status=401)
+        # An invitation that has expired counts as one that was removed.
+        place.invite("zoe@example.org", "--expires=1ms")
+        before = member("qa").items("/runbooks")
+        place.reprise("invite", "zoe@example.org", "--remove")
+        self.assertEqual(member("qa").items("/runbooks"), before)
 
         ada = place.invite("ada")
         self.assertEqual([one["runbook"] for one in ada.items("/runbooks")], ["deploy"])
@@ -154,7 +157,7 @@ class Roles(ServedTest):
         ):
             place.reprise("invite", "ada", *options, status=64)
         place.reprise("invite", "ada", "--read-write", "--all-runbooks", "--any-inputs")
-        self.assertRegex((place.directory / "state/people").read_text(), r"^\w{32}\twrite\tada\n$")
+        self.assertEqual(place.reprise("invite"), "ada\n")
 
     def test_a_bad_configuration_is_refused(self):
         for text in (

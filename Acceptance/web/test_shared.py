@@ -1,5 +1,6 @@
 """Two machines with one PostgreSQL state."""
 
+import subprocess
 import unittest
 
 import pytest
@@ -18,6 +19,7 @@ class SharedState(unittest.TestCase):
         one.serve()
         two.serve()
         two.client(old).api("/runs")
+        self.assertNotIn(old, (one.directory / "state/people").read_text())
         two.client(old).api("/runs", {"runbook": "incident"}, 403)
 
         token = one.invite("ada", "--runbook=incident").token
@@ -26,6 +28,8 @@ class SharedState(unittest.TestCase):
         self.assertEqual(one.client(token).api("/runs", request[0], 200, request[1]), run)
         self.assertEqual(run["by"].split("@")[0], "ada")
         self.assertFalse((two.directory / "state/people").exists())
+        dump = subprocess.check_output(["pg_dump", state], text=True)
+        self.assertEqual([secret for secret in (old, token) if secret in dump], [])
 
         for name, secret in (("ada", token), ("audit", old)):
             two.reprise("invite", name, "--remove")

@@ -1,15 +1,24 @@
 import RunbookCore
+import RunbookSystem
 
-/// A guest's line: `SECRET`, `read` or `write`, `NAME`, then optionally the expiry and the runbooks.
+/// A guest's line: `sha256:HASH,HASH…`, `read` or `write`, `NAME`, then optionally the expiry and the runbooks. Releases
+/// before 2.0 stored the secret itself in the first field.
 ///
 /// Other rights are stored as `read`, with fields that can't be a runbook's name: `ROLES@RUNBOOKS`, `=INPUT=VALUE` and
 /// `#group`. A version that does not know them keeps them, and lets that guest see nothing. For the same reason a
 /// scope is part of the runbooks: `!ENVIRONMENTS!own!RUNBOOKS`.
 extension Invitations.Guest {
   private static let groupMark: String = "#group"
+  static let hashMark: String = "sha256:"
+
+  /// A secret is random and has 160 bits, so its hash needs no salt.
+  static func hash(of secret: String) -> String { SHA256.hash(Array(secret.utf8)).hexadecimal }
 
   init(fields: [String]) {
-    self.init(name: fields[2], secret: fields[0])
+    self.init(name: fields[2])
+    hashes =
+      fields[0].hasPrefix(Self.hashMark)
+      ? fields[0].trimmingPrefix(Self.hashMark).split(separator: ",").map(String.init) : [Self.hash(of: fields[0])]
     if fields.count > 3, fields[3] != "never" {
       expires = Timestamp(milliseconds: Int(fields[3]) ?? 0)
     }
@@ -49,7 +58,7 @@ extension Invitations.Guest {
     } else if !rights.hasAllRunbooks {
       limits += grants.map(\.runbooks.description)
     }
-    return [secret, isPlain && mayWrite ? "write" : "read", name]
+    return [Self.hashMark + hashes.joined(separator: ","), isPlain && mayWrite ? "write" : "read", name]
       + (limits == ["never"] ? [] : limits)
   }
 }

@@ -4,7 +4,7 @@ import RunbookEngine
 import RunbookSystem
 
 /// Keeps the invitations with the runs: in a file that only their user can read, or in the database.
-/// Anyone who can read them there could write to the journal anyway.
+/// The first change replaces the secrets that an earlier release has stored by their hashes.
 ///
 /// Earlier releases kept a database's invitations in a file on each machine. That file is merged in once.
 package struct InvitationStore: Sendable {
@@ -29,13 +29,9 @@ package struct InvitationStore: Sendable {
   @MainActor package func update<Value>(
     _ change: (inout Invitations) throws -> Value
   ) async throws -> Value {
-    guard let database else {
-      var invitations = try readFile()
-      let before = invitations
-      let value = try change(&invitations)
-      if invitations != before { try writeFile(invitations) }
-      return value
-    }
+    guard let database else { return try updateFile(change) }
+    // A file that was merged has the same secrets. It may be read-only, and is not needed any more.
+    try? updateFile { _ in }
     for _ in 0..<20 {
       let old = try await database.setting(Self.name)
       var invitations = try merged(old)
@@ -53,13 +49,22 @@ package struct InvitationStore: Sendable {
     return invitations
   }
 
-  private func readFile() throws(CommandError) -> Invitations {
-    let bytes = TextFile.exists(path) ? try TextFile.read(path).bytes : []
-    return Invitations(text: String(decoding: bytes, as: UTF8.self))
+  private func fileText() throws(CommandError) -> String {
+    String(decoding: TextFile.exists(path) ? try TextFile.read(path).bytes : [], as: UTF8.self)
+  }
+
+  private func readFile() throws(CommandError) -> Invitations { Invitations(text: try fileText()) }
+
+  private func updateFile<Value>(_ change: (inout Invitations) throws -> Value) throws -> Value {
+    let before: String = try fileText()
+    var invitations: Invitations = Invitations(text: before)
+    let value: Value = try change(&invitations)
+    if invitations.text != before { try writeFile(invitations) }
+    return value
   }
 
   private func writeFile(_ invitations: Invitations) throws(CommandError) {
-    // Create the file with mode 0600 before any secret is written to it.
+    // Create the file with mode 0600 before anything is written to it.
     let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
     if descriptor >= 0 { close(descriptor) }
     try TextFile.write(invitations.text, to: path)

@@ -1,8 +1,8 @@
 import RunbookCore
 import RunbookSystem
 
-/// The people and programs that may use `reprise serve`, with their rights. Each has a secret, which is
-/// part of their invitation address. `InvitationStore` keeps the list.
+/// The people and programs that may use `reprise serve`, with their rights. A secret admits each of them, and
+/// only its hash is kept. `InvitationStore` keeps the list.
 package struct Invitations: Equatable, Sendable {
   package struct Guest: Hashable, Sendable {
     package var name: String
@@ -12,7 +12,10 @@ package struct Invitations: Equatable, Sendable {
     /// Those that the proxy has named, as `name(ofGroup:)` writes them.
     package var groups: [String] = []
     package var expires: Timestamp?
-    package var secret: String
+    /// The secret that the guest has presented, or has just been given. It is never stored.
+    package var secret: String = ""
+    /// The hashes of the secrets that admit the guest, oldest first.
+    var hashes: [String] = []
 
     /// The CSRF token that every form must send. No other site can know it.
     package var token: String { SHA256.hash(Array("form \(secret)".utf8)).prefix(16).hexadecimal }
@@ -33,6 +36,7 @@ package struct Invitations: Equatable, Sendable {
 
   /// 160 bits.
   package static let secretLength = 32
+  private static let mostSecrets: Int = 1000
 
   /// Parses tab-separated lines.
   init(text: String) {
@@ -43,7 +47,7 @@ package struct Invitations: Equatable, Sendable {
       case ("salt", 2): salt = fields[1]
       case ("merged", 2): merged.insert(fields[1])
       case ("revoked", 2): revoked.insert(fields[1])
-      case (let secret, 3...) where secret.utf8.count == Self.secretLength:
+      case (let first, 3...) where first.hasPrefix(Guest.hashMark) || first.utf8.count == Self.secretLength:
         guests.append(Guest(fields: fields))
       default: break
       }
@@ -66,19 +70,17 @@ package struct Invitations: Equatable, Sendable {
   {
     guard merged.insert(machine).inserted else { return }
     let local = try list()
+    let known: Set<String> = Set(guests.flatMap(\.hashes))
     address = address ?? local.address
-    guests += local.guests.filter { !revoked.contains($0.name) && !guests.contains($0) }
+    guests += local.guests.filter { !revoked.contains($0.name) && !known.isSuperset(of: $0.hashes) }
   }
 
-  /// The unexpired guest with this secret. Compares in constant time, so that timing reveals nothing about
-  /// the secrets.
+  /// The unexpired guest with this secret. Only hashes are compared, so timing reveals nothing about the secrets.
   package func guest(secret: String) -> Guest? {
-    let given = Array(secret.utf8)
-    guard given.count == Self.secretLength else { return nil }
-    return guests.reduce(nil) { found, guest in
-      let difference = zip(guest.secret.utf8, given).reduce(UInt8(0)) { $0 | ($1.0 ^ $1.1) }
-      return difference == 0 && !guest.hasExpired && !guest.isGroup ? guest : found
-    }
+    let hash: String = Guest.hash(of: secret)
+    var guest: Guest? = guests.last { $0.hashes.contains(hash) && !$0.hasExpired && !$0.isGroup }
+    guest?.secret = secret
+    return guest
   }
 
   /// The invitation of this name, expired or not.
@@ -96,15 +98,17 @@ package struct Invitations: Equatable, Sendable {
     if name.hasPrefix(Self.name(ofGroup: "")) { return nil }
     let own = guest(named: name).flatMap { $0.isGroup ? nil : $0 }
     let isFree: Bool = groups == nil && !revoked.contains(name)
-    var guest = own ?? Guest(name: name, rights: isFree ? .full : Rights([]), secret: "")
+    var guest = own ?? Guest(name: name, rights: isFree ? .full : Rights([]))
+    // An expired invitation counts as a removed one, so that removing it changes nothing.
+    if guest.hasExpired { guest = Guest(name: name, rights: Rights([])) }
     guest.groups = (groups ?? []).map(Self.name(ofGroup:))
     for group in guest.groups.compactMap(self.guest(named:))
     where group.isGroup && !group.hasExpired {
       guest.rights.grants += group.rights.grants
     }
     // Used only to derive a CSRF token that no other site can know.
-    guest.secret = name + (salt ?? guests.first?.secret ?? "")
-    return guest.hasExpired || guest.rights.grants.isEmpty ? nil : guest
+    guest.secret = name + (salt ?? guests.first?.hashes.first ?? "")
+    return guest.rights.grants.isEmpty ? nil : guest
   }
 
   /// For a server that invites nobody itself.
@@ -116,22 +120,26 @@ package struct Invitations: Equatable, Sendable {
     return String((0..<secretLength).map { _ in alphabet[Int.random(in: alphabet.indices, using: &random)] })
   }
 
-  /// Invites a guest, who may do everything until `change` says otherwise. An existing invitation keeps its
-  /// secret, unless it has expired or its rights change.
+  /// Invites a guest, who may do everything until `change` says otherwise, and returns them with a new secret. Their
+  /// earlier secrets stay valid, unless the invitation has expired or its rights change.
   package mutating func invite(_ name: String, change: (inout Guest) -> Void = { _ in }) -> Guest {
-    let old = guest(named: name)
-    var guest = old ?? Guest(name: name, secret: "")
+    let old: Guest? = guest(named: name)
+    var guest: Guest = old ?? Guest(name: name)
     change(&guest)
-    if guest == old { return guest }
-    if let old, !old.hasExpired, old.rights == guest.rights {
-      for index in guests.indices where guests[index].name == name {
-        guests[index].expires = guest.expires
-      }
-      return guest
+    if let old, old.hasExpired || old.rights != guest.rights {
+      remove(name)
+      guest.hashes = []
     }
-    if old != nil { remove(name) }
     guest.secret = Self.newSecret()
-    guests.append(guest)
+    // The first is the one that a browser has most likely kept.
+    if guest.hashes.count >= Self.mostSecrets { guest.hashes.remove(at: 1) }
+    guest.hashes.append(Guest.hash(of: guest.secret))
+    if let index = guests.firstIndex(where: { $0.name == name }) {
+      guests[index] = guest
+    } else {
+      guests.append(guest)
+    }
+    for index in guests.indices where guests[index].name == name { guests[index].expires = guest.expires }
     return guest
   }
 

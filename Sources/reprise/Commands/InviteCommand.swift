@@ -21,7 +21,7 @@ struct InviteCommand: Command {
       reprise invite                     who is invited
 
       Treat the link like a password: send it only to that person. `reprise serve` must be running. \
-      Inviting someone again keeps the limits that you don't change. New rights replace the link.
+      Inviting someone again prints a further link, and keeps the limits that you don't change. New rights end all earlier links.
       """)
 
   @Argument(help: "The person's name, as recorded in the history.") var name: String?
