@@ -68,6 +68,7 @@ ROUTES = {
     **{("POST", f"{root}/RUN/notes"): write(400) for root in ("/run", "/api/v1/runs")},
     ("POST", "/api/v1/plans"): write(200),
     ("POST", "/api/v1/alertmanager?runbook=work"): write(204),
+    ("POST", "/api/v1/alerts/disk"): write(204),
     ("POST", "/api/v1/runs"): write(201),
 }
 
@@ -78,7 +79,8 @@ SCOPES = {"other environment": "--environment=staging", "own runs": "--own-runs"
 def roles_for(method, route):
     """The roles that may use a route, each on its own. The others get 403."""
     name = route.split("?")[0].rsplit("/", 1)[1]
-    if route.startswith("/start") or method == "POST" and name in ("plans", "alertmanager", "runs"):
+    starting = ("plans", "alertmanager", "disk", "runs")
+    if route.startswith("/start") or method == "POST" and name in starting:
         return {"start"}
     if name == "pause":
         return {"operate", "force"}
@@ -108,7 +110,7 @@ def request_body(path, secret):
         fields["answer"] = "yes"
     if name == "continue":
         fields["without"] = ["db"] if path.startswith("/api/") else "db"
-    if name == "alertmanager":
+    if name in ("alertmanager", "disk"):
         fields = {"groupKey": "", "alerts": []}
     if path.startswith("/api/"):
         return json.dumps(fields)
@@ -190,6 +192,7 @@ class Access(ServedTest):
         (place.directory / "conf").write_text(
             "[serve]\noffer = *\n[environment staging]\noffer = team/*\n"
             "[schedule nightly]\nrunbook = work\ncron = @yearly\ntime-zone = UTC\nexternal\n"
+            "[alert disk]\nrunbook = work\nsender = alertmanager\n"
         )
         place.serve("--config=conf")
         secrets = [
@@ -261,17 +264,20 @@ class Access(ServedTest):
         for path, item in yaml.safe_load(description)["paths"].items():
             for method in item.keys() - {"parameters"}:
                 path = path.replace("{run}", "RUN").replace("{schedule}", "nightly")
+                path = path.replace("{alert}", "disk")
                 self.assertIn((method.upper(), "/api/v1" + path), paths)
 
     def test_an_invitation_keeps_its_limits_until_they_are_changed(self):
         place = self.place
         place.serve()
         first = place.invite("ada", "--runbook=incident", "--expires=1h")
-        self.assertEqual(place.invite("ada").token, first.token)
-        self.assertEqual(place.invite("ada", "--expires=90d").token, first.token)
+        others = [place.invite("ada"), place.invite("ada", "--expires=90d")]
+        for client in (first, *others):
+            self.assertEqual([one["runbook"] for one in client.items("/runbooks")], ["incident"])
         self.assertRegex(place.reprise("invite"), r"ada  only incident  expires \d")
-        self.assertNotEqual(place.invite("ada", "--all-runbooks").token, first.token)
-        first.api("/runs", status=401)
+        place.invite("ada", "--all-runbooks")
+        for client in (first, *others):
+            client.api("/runs", status=401)
         expired = place.invite("ada", "--expires=1ms")
         self.assertIn("has expired", place.reprise("invite", "ada", status=64))
         place.invite("ada", "--expires=never").api("/runs")

@@ -5,12 +5,13 @@ import re
 from datetime import datetime, timezone
 
 import yaml
-from served import ROOT, Client, ServedTest, eventually, free_port, is_listening
+from served import ROOT, Client, eventually, free_port, is_listening
+from test_alerts import AlertedTest
 
 
-class Alertmanager(ServedTest):
+class Alertmanager(AlertedTest):
     def start_alertmanager(self):
-        guide = (ROOT / "docs/guide/api.md").read_text()
+        guide = (ROOT / "docs/guide/alerts.md").read_text()
         text = re.search(r"```yaml\n(.*?)```", guide, re.DOTALL)[1]
         text = text.replace("http://127.0.0.1:7171", self.place.url)
         config = yaml.safe_load(text.replace("/etc/prometheus", str(self.place.directory)))
@@ -28,8 +29,9 @@ class Alertmanager(ServedTest):
         eventually(lambda: is_listening(port))
         self.alertmanager = Client(f"http://127.0.0.1:{port}")
 
-    def alert(self, instance, **fields):
-        alert = {"labels": {"alertname": "PatroniHasNoLeader", "instance": instance}, **fields}
+    def alert(self, instance, name="PatroniHasNoLeader", **fields):
+        labels = {"alertname": name, "instance": instance, "mountpoint": "/var"}
+        alert = {"labels": labels, **fields}
         headers = {"Content-Type": "application/json"}
         response = self.alertmanager.send("POST", "/api/v2/alerts", json.dumps([alert]), headers)
         self.assertEqual(response.status, 200)
@@ -65,3 +67,15 @@ class Alertmanager(ServedTest):
         self.wait_for_repeats()
         self.assertEqual(len(place.runs()), 2)
         self.assertEqual(self.metric("notification_requests_failed_total"), 0)
+
+    def test_a_later_alert_about_another_host_gets_its_own_run(self):
+        self.serve()
+        (self.place.directory / "reprise-token").write_text(self.sender.token)
+        self.start_alertmanager()
+        expected = []
+        for host in ("web-2", "web-3"):
+            self.alert(f"{host}:9100", "DiskFull")
+            expected.append(f"{host} /var 7")
+            eventually(lambda: len(self.place.runs()) >= len(expected))
+            self.wait_for_repeats()
+            self.assertEqual(self.cleaned(), expected)

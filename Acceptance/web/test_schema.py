@@ -51,4 +51,4 @@ class Schema(ServedTest):
             text=True,
         )
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertRegex(done.stdout, r"Tested: 28\b")
+        self.assertRegex(done.stdout, r"Tested: 29\b")

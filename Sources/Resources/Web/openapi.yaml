@@ -117,6 +117,34 @@ paths:
         "204": {description: No alert is firing}
         4XX: *error
         5XX: *error
+  /alerts/{alert}:
+    parameters:
+      - {name: alert, in: path, required: true, schema: {type: string}}
+    post:
+      operationId: deliverAlerts
+      summary: The webhook of a section `[alert NAME]`; starts one run for each host and set of inputs that the alerts name
+      description: If an alert is refused, the others still start, and the answer is the first refusal.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, description: In the format of the section's sender}
+      responses:
+        "200":
+          description: All of these runs were started by earlier deliveries
+          content: &alertRuns
+            application/json:
+              schema:
+                type: object
+                required: [items]
+                properties:
+                  items: {type: array, items: {$ref: "#/components/schemas/Run"}}
+        "201":
+          description: At least one of these runs is new
+          content: *alertRuns
+        "204": {description: No alert is firing}
+        4XX: *error
+        5XX: *error
   /schedules:
     get:
       operationId: listSchedules

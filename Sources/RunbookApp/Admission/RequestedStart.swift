@@ -34,13 +34,18 @@ struct RequestedStart: Sendable {
   private func admission(in directory: String, inventory: String?, _ own: Environment?)
     throws(CommandError) -> Admission
   {
+    let (plan, binding) = try bound(in: directory, inventory: inventory, own)
+    return Admission(of: plan, binding, as: identity, inventory: inventory)
+  }
+
+  /// The plan, and the hosts and inputs that the run would have.
+  func bound(in directory: String, inventory: String?, _ own: Environment?) throws(CommandError) -> (Plan, Binding) {
     let loaded = try RunbookDirectory.load(identity.name, in: directory)
     let binding = try RunbookDirectory.bind(
       loaded, inventory: inventory,
       inputs: inputs.merging(own?.inputs(of: loaded.plan) ?? [:]) { given, _ in given },
       limit: (limit ?? "").split(separator: ",").map(String.init)
     ).binding.narrowed(to: steps, loaded.plan)
-    return Admission(
-      of: loaded.plan, binding, as: identity, inventory: inventory)
+    return (loaded.plan, binding)
   }
 }

@@ -6,6 +6,7 @@ package struct Configuration: Sendable {
   package let file: ConfigurationFile
   package private(set) var environments: [Environment] = []
   package private(set) var schedules: [Schedule] = []
+  package private(set) var alerts: [AlertRule] = []
 
   init(_ text: String, path: String) throws(ConfigurationFile.Mistake) {
     (self.path, self.text, file) = (path, text, try ConfigurationFile(text))
@@ -14,6 +15,9 @@ package struct Configuration: Sendable {
     }
     for section in file.sections where section.kind == .schedule {
       schedules.append(try Schedule(section, among: environments))
+    }
+    for section in file.sections where section.kind == .alert {
+      alerts.append(try AlertRule(section, among: environments))
     }
   }
 

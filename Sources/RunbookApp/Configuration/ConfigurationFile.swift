@@ -31,7 +31,7 @@ package struct ConfigurationFile: Sendable {
     package enum Kind: String, Sendable {
       /// The lines before any heading.
       case shared = ""
-      case serve, standby, environment, schedule
+      case serve, standby, environment, schedule, alert
     }
 
     let line: Int
@@ -85,7 +85,7 @@ package struct ConfigurationFile: Sendable {
       throw Mistake(
         line: line, text: "this is not a section",
         help:
-          "write [serve], [standby], [environment NAME] or [schedule NAME]; a name has up to 48 of a-z, 0-9, - and _"
+          "write [serve], [standby], [environment NAME], [schedule NAME] or [alert NAME]; a name has up to 48 of a-z, 0-9, - and _"
       )
     }
     if !name.isEmpty, let first = sections.first(where: { $0.kind == kind && $0.name == name }) {

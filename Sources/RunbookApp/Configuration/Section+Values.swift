@@ -2,7 +2,7 @@ import RunbookCore
 import RunbookReport
 import RunbookSystem
 
-/// Reading the values of an environment or a schedule.
+/// Reading the values of an environment, a schedule or an alert.
 extension ConfigurationFile.Section {
   typealias Mistake = ConfigurationFile.Mistake
 
@@ -52,8 +52,22 @@ extension ConfigurationFile.Section {
       "UTC or a name of the package tzdata, such as Europe/Paris", Zone.init(named:))
   }
 
-  func inputs() throws(Mistake) -> [String: String] {
-    try named("input", "NAME=VALUE") { text, _ in
+  func environment(among environments: [Environment]) throws(Mistake) -> Environment? {
+    try one("environment")?.read("the name of an [environment NAME] of this file") { name in
+      environments.first { $0.name == name }
+    }
+  }
+
+  func runbook(in environment: Environment?) throws(Mistake) -> RunIdentity {
+    guard let runbook = try one("runbook") else { throw lacks("runbook", example: "patroni/verify-backup") }
+    return try runbook.read("a name from `reprise list`" + (environment.map { " that \($0.name) offers" } ?? "")) { name in
+      let isName: Bool = name.wholeMatch(of: /\w[\w.\-]*(\/\w[\w.\-]*)?/) != nil && !name.hasSuffix(".runbook")
+      return isName && environment?.offers(name) != false ? RunIdentity(name, in: environment?.name) : nil
+    }
+  }
+
+  func inputs(_ key: String = "input", form: String = "NAME=VALUE") throws(Mistake) -> [String: String] {
+    try named(key, form) { text, _ in
       text.wholeMatch(of: /([a-z][a-z0-9_]*)\s*=\s*(.*)/.matchingSemantics(.unicodeScalar)).map {
         (String($0.1), String($0.2))
       }

@@ -26,14 +26,8 @@ package struct Schedule: Sendable {
     try section.refuseAll(
       but: ["runbook", "environment", "cron", "time-zone", "grace", "external"]
         + (isExternal ? [] : ["input", "limit", "override", "overlap"]))
-    let environment = try section.one("environment")?.read(
-      "the name of an [environment NAME] of this file"
-    ) { name in
-      environments.first { $0.name == name }
-    }
-    guard let runbook = try section.one("runbook") else {
-      throw section.lacks("runbook", example: "patroni/verify-backup")
-    }
+    let environment: Environment? = try section.environment(among: environments)
+    identity = try section.runbook(in: environment)
     guard let times = try section.one("cron") else {
       throw section.lacks("cron", example: "0 3 * * *")
     }
@@ -41,14 +35,6 @@ package struct Schedule: Sendable {
       throw section.lacks("time-zone", example: "Europe/Paris")
     }
     (name, self.zone) = (section.name, zone)
-    identity = try runbook.read(
-      "a name from `reprise list`" + (environment.map { " that \($0.name) offers" } ?? "")
-    ) { name in
-      let isName =
-        name.wholeMatch(of: /\w[\w.\-]*(\/\w[\w.\-]*)?/) != nil && !name.hasSuffix(".runbook")
-      return isName && environment?.offers(name) != false
-        ? RunIdentity(name, in: environment?.name) : nil
-    }
     if let quartz = times.value.flatMap(QuartzExpression.init) {
       throw times.mistake(
         "this is a Quartz expression, which has seconds and counts Sunday as 1",

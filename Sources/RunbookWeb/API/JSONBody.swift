@@ -5,11 +5,11 @@ import RunbookCore
 /// The JSON object that a request carries. A field of the wrong type or name is a bad request, so that a
 /// typo can't silently drop a limit or a condition.
 struct JSONBody {
+  let value: JSON
   private let members: [String: JSON]
 
   /// - Parameter fields: the names that may occur; nil allows any.
   init(_ visit: Visit, fields: Set<String>?) throws {
-    let value: JSON
     do {
       value = try JSONReader.parse(visit.body)
     } catch let error as JSONSyntaxError {
