@@ -277,7 +277,7 @@ def test_what_a_filter_makes_of_a_secret_is_masked_also_after_a_resume(desk):
         template + "c: {{ token[:9] }};\n",
         TOKEN,
         f"step look for web {{ check `file=HERE/$host.conf; {quote}-too` }}",
-        listed=f' validate `file=$1; {quote.replace("-e ", "-e HERE/")}`',
+        listed=f" validate `file=$1; {quote.replace('-e ', '-e HERE/')}`",
     )
     screens = desk.reprise("run", "work", status=1)
     (desk.directory / "fixed").touch()

@@ -102,7 +102,9 @@ class Alerts(AlertedTest):
         """The fields are those that Grafana and PagerDuty (webhooks v3) document."""
         section = "[alert {0}]\nrunbook = free-disk\n{1}\nhost-from = {2}\n".format
         self.serve(
-            more=section("grafana", "sender = grafana\ninput-from = days=values.B", "labels.host.name")
+            more=section(
+                "grafana", "sender = grafana\ninput-from = days=values.B", "labels.host.name"
+            )
             + section("pager", "sender = pagerduty", "service.summary")
             + section("own", "key-from = id", "targets.0.name")
         )
@@ -116,7 +118,12 @@ class Alerts(AlertedTest):
             "values": {"B": 5},
         }
         grafana = {"orgId": 1, "version": "1", "state": "alerting", **delivery(one)}
-        incident = {"id": "Q1", "type": "incident", "title": "Full", "service": {"summary": "web-2"}}
+        incident = {
+            "id": "Q1",
+            "type": "incident",
+            "title": "Full",
+            "service": {"summary": "web-2"},
+        }
         event = {"id": "1", "event_type": "incident.triggered", "data": incident}
         own = {"id": 7, "targets": [{"name": "web-3"}]}
         for name, body in (("grafana", grafana), ("pager", {"event": event}), ("own", own)):

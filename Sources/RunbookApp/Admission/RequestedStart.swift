@@ -39,7 +39,9 @@ struct RequestedStart: Sendable {
   }
 
   /// The plan, and the hosts and inputs that the run would have.
-  func bound(in directory: String, inventory: String?, _ own: Environment?) throws(CommandError) -> (Plan, Binding) {
+  func bound(in directory: String, inventory: String?, _ own: Environment?) throws(CommandError)
+    -> (Plan, Binding)
+  {
     let loaded = try RunbookDirectory.load(identity.name, in: directory)
     let binding = try RunbookDirectory.bind(
       loaded, inventory: inventory,

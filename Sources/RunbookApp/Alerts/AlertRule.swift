@@ -28,10 +28,15 @@ package struct AlertRule: Sendable {
     "alertmanager": .alertmanager, "grafana": .alertmanager, "pagerduty": .pagerDuty,
   ]
 
-  init(_ section: ConfigurationFile.Section, among environments: [Environment]) throws(ConfigurationFile.Mistake) {
-    let known: Sender? = try section.one("sender")?.read("alertmanager, grafana or pagerduty") { Self.senders[$0] }
+  init(_ section: ConfigurationFile.Section, among environments: [Environment])
+    throws(ConfigurationFile.Mistake)
+  {
+    let known: Sender? = try section.one("sender")?.read("alertmanager, grafana or pagerduty") {
+      Self.senders[$0]
+    }
     try section.refuseAll(
-      but: ["runbook", "environment", "sender", "host-from", "input-from", "input"] + (known == nil ? ["key-from"] : []))
+      but: ["runbook", "environment", "sender", "host-from", "input-from", "input"]
+        + (known == nil ? ["key-from"] : []))
     func field(_ key: String) throws(ConfigurationFile.Mistake) -> String? {
       try section.one(key)?.read("a field such as labels.instance") { $0 }
     }
@@ -45,14 +50,17 @@ package struct AlertRule: Sendable {
     inputs = try section.inputs()
     inputFields = try section.inputs("input-from", form: "NAME=FIELD")
     if let twice = Set(inputs.keys).intersection(inputFields.keys).min() {
-      throw section.all("input-from")[0].mistake("the input `\(twice)` is set twice", help: "remove one")
+      throw section.all("input-from")[0].mistake(
+        "the input `\(twice)` is set twice", help: "remove one")
     }
   }
 
   /// A field that is missing is an error even if its input has a default, which may reach further than the alert does.
   func values(of alert: Alert) throws(RunLauncher.Refusal) -> Values {
     var all: [String: String] = inputs
-    for (name, field) in inputFields.sorted(by: { $0.key < $1.key }) { all[name] = try alert.text(of: field) }
+    for (name, field) in inputFields.sorted(by: { $0.key < $1.key }) {
+      all[name] = try alert.text(of: field)
+    }
     return Values(host: try hostField.map(alert.text), inputs: all)
   }
 }

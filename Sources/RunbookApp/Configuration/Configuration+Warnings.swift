@@ -34,7 +34,9 @@ extension Configuration {
       let environment = section.kind == .environment ? environment(named: section.name) : nil
       let meant =
         environment.map { names.filter($0.offers) } ?? section.all("runbook").compactMap(\.value)
-      func isInput(_ name: String) -> Bool { meant.contains { plan($0)?.inputs.map(\.name).contains(name) == true } }
+      func isInput(_ name: String) -> Bool {
+        meant.contains { plan($0)?.inputs.map(\.name).contains(name) == true }
+      }
       return section.settings.compactMap { setting in
         let value = setting.value ?? ""
         let name = String(value.prefix { $0 != "=" && !$0.isWhitespace })
@@ -43,7 +45,8 @@ extension Configuration {
           case "offer" where !names.contains(where: RunbookPattern(stored: value).matches):
             "this matches no runbook of `reprise list`"
           case "runbook" where plan(value) == nil: "the runbook \(value) is missing or has errors"
-          case "runbook" where section.kind == .schedule: plan(value).flatMap { obstacle(to: section.name, $0) }
+          case "runbook" where section.kind == .schedule:
+            plan(value).flatMap { obstacle(to: section.name, $0) }
           case "inventory" where environment?.inventory.map(TextFile.exists) == false:
             "there is no such inventory"
           case "input" where !isInput(name), "input-from" where !isInput(name):

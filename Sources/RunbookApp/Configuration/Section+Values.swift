@@ -59,14 +59,22 @@ extension ConfigurationFile.Section {
   }
 
   func runbook(in environment: Environment?) throws(Mistake) -> RunIdentity {
-    guard let runbook = try one("runbook") else { throw lacks("runbook", example: "patroni/verify-backup") }
-    return try runbook.read("a name from `reprise list`" + (environment.map { " that \($0.name) offers" } ?? "")) { name in
-      let isName: Bool = name.wholeMatch(of: /\w[\w.\-]*(\/\w[\w.\-]*)?/) != nil && !name.hasSuffix(".runbook")
-      return isName && environment?.offers(name) != false ? RunIdentity(name, in: environment?.name) : nil
+    guard let runbook = try one("runbook") else {
+      throw lacks("runbook", example: "patroni/verify-backup")
+    }
+    return try runbook.read(
+      "a name from `reprise list`" + (environment.map { " that \($0.name) offers" } ?? "")
+    ) { name in
+      let isName: Bool =
+        name.wholeMatch(of: /\w[\w.\-]*(\/\w[\w.\-]*)?/) != nil && !name.hasSuffix(".runbook")
+      return isName && environment?.offers(name) != false
+        ? RunIdentity(name, in: environment?.name) : nil
     }
   }
 
-  func inputs(_ key: String = "input", form: String = "NAME=VALUE") throws(Mistake) -> [String: String] {
+  func inputs(_ key: String = "input", form: String = "NAME=VALUE") throws(Mistake) -> [String:
+    String]
+  {
     try named(key, form) { text, _ in
       text.wholeMatch(of: /([a-z][a-z0-9_]*)\s*=\s*(.*)/.matchingSemantics(.unicodeScalar)).map {
         (String($0.1), String($0.2))

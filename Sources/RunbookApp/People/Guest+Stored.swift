@@ -18,7 +18,8 @@ extension Invitations.Guest {
     self.init(name: fields[2])
     hashes =
       fields[0].hasPrefix(Self.hashMark)
-      ? fields[0].trimmingPrefix(Self.hashMark).split(separator: ",").map(String.init) : [Self.hash(of: fields[0])]
+      ? fields[0].trimmingPrefix(Self.hashMark).split(separator: ",").map(String.init)
+      : [Self.hash(of: fields[0])]
     if fields.count > 3, fields[3] != "never" {
       expires = Timestamp(milliseconds: Int(fields[3]) ?? 0)
     }
@@ -58,7 +59,9 @@ extension Invitations.Guest {
     } else if !rights.hasAllRunbooks {
       limits += grants.map(\.runbooks.description)
     }
-    return [Self.hashMark + hashes.joined(separator: ","), isPlain && mayWrite ? "write" : "read", name]
+    return [
+      Self.hashMark + hashes.joined(separator: ","), isPlain && mayWrite ? "write" : "read", name,
+    ]
       + (limits == ["never"] ? [] : limits)
   }
 }

@@ -164,10 +164,12 @@ import RunbookSystem
   /// The run as it would begin, with its hosts.
   func fleet(of request: Request) async throws -> RunState {
     let directory: String = runbooks.path
-    let inventory: String? = request.environment == nil ? self.inventory : request.environment?.inventory
+    let inventory: String? =
+      request.environment == nil ? self.inventory : request.environment?.inventory
     return try await blocking { () -> Result<RunState, Refusal> in
       do throws(CommandError) {
-        let (plan, binding) = try request.start.bound(in: directory, inventory: inventory, request.environment)
+        let (plan, binding) = try request.start.bound(
+          in: directory, inventory: inventory, request.environment)
         return .success(RunState(plan: plan, binding: binding))
       } catch {
         return .failure(Refusal(kind: .invalid, reason: error.sentence(withHelp: true)))

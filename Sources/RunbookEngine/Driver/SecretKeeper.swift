@@ -20,10 +20,13 @@ final class SecretKeeper {
     self.context = context
     self.run = run
     self.vault = vault
-    let templates: Set<StepPath> = Set(run.state.index.steps.filter { $0.jinjaTemplate != nil }.map(\.path))
+    let templates: Set<StepPath> = Set(
+      run.state.index.steps.filter { $0.jinjaTemplate != nil }.map(\.path))
     unrendered =
       templates.isEmpty || run.state.plan.secrets.isEmpty
-      ? [] : run.state.tasks.values.filter { templates.contains($0.id.step) && !$0.attempts.isEmpty }.map(\.id)
+      ? []
+      : run.state.tasks.values.filter { templates.contains($0.id.step) && !$0.attempts.isEmpty }
+        .map(\.id)
   }
 
   /// Do not keep the builder: while it exists, recording an event copies the run's state.
@@ -75,7 +78,9 @@ final class SecretKeeper {
         unrendered.append(id)
         continue
       }
-      if job.hasSecrets, case .success(let rendering) = await job.render(with: context.files) { mask(rendering) }
+      if job.hasSecrets, case .success(let rendering) = await job.render(with: context.files) {
+        mask(rendering)
+      }
     }
   }
 

@@ -18,10 +18,13 @@ import RunbookCore
       visit.guest.rights.has(.view, for: rule.identity)
     else { throw HTTPError(.notFound, message: "There is no such alert.") }
     guard visit.query.isEmpty else { throw JSONBody.invalid("This route takes no parameters.") }
-    guard visit.guest.rights.has(.start, for: rule.identity) else { throw RunControl.Refusal.lacks(.start) }
+    guard visit.guest.rights.has(.start, for: rule.identity) else {
+      throw RunControl.Refusal.lacks(.start)
+    }
     let alerts: [Alert] = try JSONBody(visit, fields: nil).alerts(from: rule.sender)
     if alerts.isEmpty { return Response(status: .noContent) }
-    let started: [(run: String, isNew: Bool)] = try await starter.start(alerts, by: rule, for: visit.guest)
+    let started: [(run: String, isNew: Bool)] = try await starter.start(
+      alerts, by: rule, for: visit.guest)
     var items: [RunResource] = []
     for (id, _) in started { items.append(try await RunResource(id, in: runs, for: visit.guest)) }
     return try .json(["items": items], status: started.contains(where: \.isNew) ? .created : .ok)

@@ -86,10 +86,13 @@ import RunbookReport
     let request = try launcher.request(
       for: RunIdentity(name, in: visit.query["environment"]), inputs: inputs,
       limit: limit(visit.query["limit"]), by: visit.guest)
-    guard let alert = Alert.oldest(of: try JSONBody(visit, fields: nil).alerts(from: .alertmanager)) else {
+    guard let alert = Alert.oldest(of: try JSONBody(visit, fields: nil).alerts(from: .alertmanager))
+    else {
       return Response(status: .noContent)
     }
-    return try await start(request, previewed: nil, reason: "alert: " + alert.summary, key: ["alert"] + alert.episode + request.words, visit)
+    return try await start(
+      request, previewed: nil, reason: "alert: " + alert.summary,
+      key: ["alert"] + alert.episode + request.words, visit)
   }
 
   private func start(
