@@ -61,7 +61,7 @@ struct InventoryCredentials {
   private static func password(inURL text: String) -> String? {
     guard text.contains("://") else { return nil }
     return text.firstMatch(
-      of: #/://(?:\{\{[^}]*\}\}|[^/?#@:\s{])*:((?:\{\{[^}]*\}\}|[^/?#@\s{])+)@/#
+      of: #/://(?:\{\{[^}]*\}\}|(?!\{\{)[^/?#:\s])*:((?:\{\{[^}]*\}\}|(?!\{\{)[^/?#\s])+)@/#
     ).map { String($0.1) }
   }
 
