@@ -98,6 +98,15 @@ class Alerts(AlertedTest):
         self.assertEqual(self.cleaned(), ["web-1 /var 7"])
         self.deliver(both, 201)
 
+    def test_a_rolling_that_has_failed_does_not_go_on_to_the_next_host(self):
+        head = CLEAN.split("step clean")[0]
+        self.serve(head + "rolling web by 1 { step look on web { check `echo $mount $days; false` } }")
+        [run] = self.deliver(delivery(alert("web-1")), 201)
+        self.sender.wait(run, "failed")
+        self.deliver(delivery(alert("web-2")), 429)
+        self.place.reprise("close", run["run"], "--yes")
+        self.deliver(delivery(alert("web-2")), 201)
+
     def test_grafana_pagerduty_and_any_other_sender(self):
         """The fields are those that Grafana and PagerDuty (webhooks v3) document."""
         section = "[alert {0}]\nrunbook = free-disk\n{1}\nhost-from = {2}\n".format

@@ -45,6 +45,9 @@ extension Configuration {
           case "offer" where !names.contains(where: RunbookPattern(stored: value).matches):
             "this matches no runbook of `reprise list`"
           case "runbook" where plan(value) == nil: "the runbook \(value) is missing or has errors"
+          case "runbook"
+          where section.kind == .alert && section.all("environment").isEmpty && environments.contains { $0.offers(value) }:
+            "an environment offers \(value), so this alert needs `environment`"
           case "runbook" where section.kind == .schedule:
             plan(value).flatMap { obstacle(to: section.name, $0) }
           case "inventory" where environment?.inventory.map(TextFile.exists) == false:
