@@ -286,20 +286,45 @@ def test_what_a_filter_makes_of_a_secret_is_masked_also_after_a_resume(desk):
     assert [text for text in COMPUTED if text in screens + stored(desk)] == []
 
 
-def test_the_ordinary_fields_of_a_secret_are_masked_only_with_their_lines(desk):
-    desk.environment["TOKEN"] = "postgres/Tr0ub4dor"
+@pytest.mark.parametrize("password", ["aB3:x9=Q;k7", "swordfish", "staple a battery"])
+def test_a_field_of_a_secret_is_masked_in_logs_and_fails_no_output(desk, password):
+    desk.environment["TOKEN"] = f"db-1.invalid/5432/{password}"
     site(
         desk,
-        "user {{ token.split('/')[0] }}\npassword {{ token.split('/')[1] }}\n",
+        "{% for field in token.split('/') %}\nfield {{ field }}\n{% endfor %}",
         TOKEN,
         """step look for web {
-          run `cut -d ' ' -f 2 HERE/$host.conf`
-          output place from `echo "/var/lib/postgresql/$host"`
+          run `cut -d ' ' -f 2- HERE/$host.conf | sed 's/^/bad value /' >&2; echo db-1.invalid`
+          output printed
+          output place from `echo "db-1.invalid/$host"`
           no rollback "it only prints"
         }""",
     )
     desk.run()
-    assert "/var/lib/postgresql/web-1" in stored(desk) and "Tr0ub4dor" not in stored(desk)
+    assert "db-1.invalid/web-1" in stored(desk) and "bad value 5432" in stored(desk)
+    assert password not in stored(desk)
+
+
+@pytest.mark.parametrize("choice", [["--rewind"], ["--adopt", "--accept=put"]])
+def test_what_a_replaced_template_has_computed_stays_masked(desk, choice):
+    look = "step look for web { check `cat HERE/$host.conf >> seen; cat seen; false` }"
+    site(desk, "pw={{ token | upper }}\n", TOKEN, look)
+    desk.run(status=1)
+    edit(desk.runbooks / "app.j2", "upper", "reverse")
+    screens = desk.reprise("resume", "work", *choice, "--yes", status=1)
+    screens += desk.reprise("resume", "work", status=1)
+    assert SECRET.upper() in (desk.runbooks / "seen").read_text()
+    assert SECRET.upper() not in screens + stored(desk)
+
+
+def test_a_preview_masks_what_a_host_has_of_a_computed_secret(desk):
+    look = "step look for web { check `cat HERE/$host.conf; false` }"
+    site(desk, "x=1\npw={{ token | upper }}\n", TOKEN, look, listed=' mode "0644"')
+    desk.run(status=1)
+    screens = desk.reprise("plan", "work", status=None)
+    edit(desk.runbooks / "app.j2", "x=1", "x=2")
+    screens += desk.reprise("plan", "work", status=None)
+    assert "+x=2" in screens and SECRET.upper() not in screens
 
 
 @pytest.mark.parametrize("key", ["token", "token | upper"])
@@ -326,6 +351,8 @@ def test_a_secret_output_can_be_written_after_a_resume(desk):
         {"db": {"user": "app", "password": "{{ kept.db | trim }}"}, "kept": {"db": "hunter22"}},
         {"db": {"user": "app", "password": "{{ unset | default('hunter22') }}"}},
         {"db": {"user": "app", "url": "postgres://app:hunter22@db/", "password": "none given"}},
+        {"db": {"user": "app", "url": "postgres://me@corp:hunter22@db/", "password": "none"}},
+        {"db": {"user": "app", "url": "mysql://app:{hunter22}@db/", "password": "none"}},
         {"db": {"user": "app", "password": "{{ live | ternary('hunter22', 'none') }}"}},
         {"db": {"user": "app", "password": "{{ own or kept }}"}, "own": "", "kept": "hunter22"},
         {

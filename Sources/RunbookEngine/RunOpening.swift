@@ -12,6 +12,7 @@ package struct RunOpening: Sendable {
   package var rechecked: [TaskID] = []
   /// Steps that the operator approved but that the run has not reached yet.
   package var notAsked: [StepPath] = []
+  package var earlierRenderings: EarlierRenderings = EarlierRenderings()
 
   /// Who takes the run over, and when.
   package struct Opener: Sendable {

@@ -183,7 +183,12 @@ package struct RunSession {
       throw .superseded(run: run, epoch: stored.epoch)
     }
     var state = RunState(plan: stored.source.plan, binding: stored.source.binding)
-    for fact in stored.facts { state.apply(fact) }
+    var renderings: EarlierRenderings = EarlierRenderings()
+    for fact in stored.facts {
+      renderings.note(fact.event, in: state)
+      state.apply(fact)
+    }
+    renderings.add(state)
     if !state.hadEnded, EndedRuns.has(stored.source.description.nameOnHosts, state.endMark) {
       await journal.release()
       throw .outdated(run: run, detail: "this machine has recorded that it ended")
@@ -199,6 +204,7 @@ package struct RunSession {
       await journal.release()
       return .failure(error)
     }
+    opening.earlierRenderings = renderings
     do throws(JournalError) {
       try await opening.lockFurther(in: store)
     } catch {

@@ -78,13 +78,15 @@ final class OutputCollector {
     _ key: AttemptKey, _ stream: OutputStream, _ known: StreamState, _ raw: [UInt8], size: Int,
     _ share: OutputShare, isOver: Bool
   ) -> Bool {
-    var bytes = secrets.vault.redactor.redact(
+    let printed: OutputDeclaration? = stream == .output ? printedOutput(of: key) : nil
+    let redactor: Redactor = printed == nil ? secrets.vault.redactor : secrets.vault.redactorOfData
+    var bytes = redactor.redact(
       raw, isFinal: isOver && known.offset + raw.count >= size, room: share.room)
-    if stream == .output, !raw.starts(with: bytes) { refuseMaskedValue(of: key) }
+    if let printed, !raw.starts(with: bytes) { refuseMasked(printed, of: key) }
     var offset = known.offset
     if known.followsGap {
       // The redactor would not recognise a secret that the gap cut in two, so skip any possible remainder.
-      let edge = secrets.vault.redactor.mayContinueMatch(raw)
+      let edge = redactor.mayContinueMatch(raw)
       if edge > 0 {
         skip(key, stream, known, upTo: offset + edge, .limit)
         offset += edge
@@ -100,15 +102,16 @@ final class OutputCollector {
     return true
   }
 
+  /// The output whose value is what the attempt prints.
+  private func printedOutput(of key: AttemptKey) -> OutputDeclaration? {
+    guard let attempt = run.state.attempts[key], attempt.attempt.purpose == .forward else { return nil }
+    return run.state.index.step(attempt.task.step)?.outputs.first { $0.source == nil }
+  }
+
   /// Fails a printed output that was partly masked: later steps would take the asterisks for the value.
-  private func refuseMaskedValue(of key: AttemptKey) {
-    guard let attempt = run.state.attempts[key], attempt.attempt.purpose == .forward,
-      run.state.tasks[attempt.task]?.outputFailure == nil,
-      let output = run.state.index.step(attempt.task.step)?.outputs.first(where: {
-        $0.source == nil
-      })
-    else { return }
-    run.record(.outputUnreadable(attempt.task, name: output.name, problem: SecretKeeper.masked))
+  private func refuseMasked(_ output: OutputDeclaration, of key: AttemptKey) {
+    guard let id = run.state.attempts[key]?.task, run.state.tasks[id]?.outputFailure == nil else { return }
+    run.record(.outputUnreadable(id, name: output.name, problem: SecretKeeper.masked))
   }
 
   private func skip(

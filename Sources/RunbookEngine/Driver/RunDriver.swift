@@ -43,7 +43,7 @@ package actor RunDriver {
     pause = ChangePause(context)
     run = RunRecorder(opening, context)
     let vault = known ?? SecretVault(opening.state.plan.secrets, reader: secrets)
-    self.secrets = SecretKeeper(context, run, vault: vault)
+    self.secrets = SecretKeeper(context, run, vault: vault, earlier: opening.earlierRenderings)
     hosts = HostConnections(context, run)
     inquiries = InquiryTracker(context, run, self.secrets, hosts)
     uploads = UploadTracker(context, run, inquiries)

@@ -9,24 +9,17 @@ final class SecretKeeper {
     "it contains a secret, so it can't be stored; keep the secret out of it, or use an `input` if the value is not secret"
 
   private(set) var vault: SecretVault
-  /// The tasks whose template an earlier owner has rendered with secrets, and this one has not.
-  private var unrendered: [TaskID]
-  /// The vault's `count` at the last try to render those.
-  private var triedWith: Int = 0
+  private var earlier: EarlierRenderings
+  /// The vault's `count` when `earlier` was last asked.
+  private var askedWith: Int = 0
   private let context: DriverContext
   private let run: RunRecorder
 
-  init(_ context: DriverContext, _ run: RunRecorder, vault: SecretVault) {
+  init(_ context: DriverContext, _ run: RunRecorder, vault: SecretVault, earlier: EarlierRenderings) {
     self.context = context
     self.run = run
     self.vault = vault
-    let templates: Set<StepPath> = Set(
-      run.state.index.steps.filter { $0.jinjaTemplate != nil }.map(\.path))
-    unrendered =
-      templates.isEmpty || run.state.plan.secrets.isEmpty
-      ? []
-      : run.state.tasks.values.filter { templates.contains($0.id.step) && !$0.attempts.isEmpty }
-        .map(\.id)
+    self.earlier = earlier
   }
 
   /// Do not keep the builder: while it exists, recording an event copies the run's state.
@@ -67,20 +60,12 @@ final class SecretKeeper {
 
   func mask(_ rendering: Rendering) { vault.mask(rendering) }
 
-  /// Renders the templates of earlier owners again, because hosts may still print what those have computed from secrets.
   /// A template whose secrets are not all known yet waits for a later call.
   nonisolated(nonsending) func maskEarlierRenderings() async {
-    guard !unrendered.isEmpty, vault.count > triedWith else { return }
-    let tasks: [TaskID] = unrendered
-    (unrendered, triedWith) = ([], vault.count)
-    for id in tasks {
-      guard let job = try? builder.templateJob(for: id) else {
-        unrendered.append(id)
-        continue
-      }
-      if job.hasSecrets, case .success(let rendering) = await job.render(with: context.files) {
-        mask(rendering)
-      }
+    guard vault.count > askedWith else { return }
+    askedWith = vault.count
+    for job in earlier.takeJobs(with: vault) {
+      if case .success(let rendering) = await job.render(with: context.files) { mask(rendering) }
     }
   }
 
@@ -115,7 +100,7 @@ final class SecretKeeper {
       }
       let output = step.outputs[answer.index]
       guard run.state.index.secretFlow.contains(id.step, output.name) else {
-        var shown = vault.redactor.redact(answer)
+        var shown = vault.redact(answer)
         guard answer.answer == .holds, !answer.isTruncated, shown.text != answer.text else {
           return shown
         }

@@ -160,6 +160,7 @@ actor TaskProber {
         .taskEnded(id, .failed(.notStarted(problem.text(maskedBy: vault.redactor))))
       ])
     case .success(let rendered)?:
+      vault.mask(rendered)
       questions = questions.map { builder.adding(rendered: rendered.text, to: $0, of: id) }
     case nil: break
     }
@@ -298,7 +299,7 @@ actor TaskProber {
     let key = state.tasks[id]?.attempts.last ?? ""
     var events: [Event] = []
     for answer in reply.answers {
-      var shown = vault.redactor.redact(step.kept(of: state.interpreting(answer, of: id)))
+      var shown = vault.redact(step.kept(of: state.interpreting(answer, of: id)))
       if answer.stage == .output, step.outputs.indices.contains(answer.index) {
         let name = step.outputs[answer.index].name
         if state.index.secretFlow.contains(step.path, name) {

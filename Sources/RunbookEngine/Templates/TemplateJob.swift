@@ -21,12 +21,15 @@ package struct TemplateJob: Sendable {
 /// A template's text for one task.
 package struct Rendering: Sendable {
   package let text: String
-  /// The lines and words that the template has computed from a secret. They are masked like the secret itself.
-  let secrets: [String]
+  /// The lines that the template has computed from a secret. They are secrets themselves.
+  let lines: [String]
+  /// The computed values in those lines. Some are harmless, such as the host in a connection string.
+  let values: [String]
 
-  package init(text: String, secrets: [String] = []) {
+  package init(text: String, lines: [String] = [], values: [String] = []) {
     self.text = text
-    self.secrets = secrets
+    self.lines = lines
+    self.values = values
   }
 }
 

@@ -40,9 +40,8 @@ IS_OLD_ANSIBLE = HAS_ANSIBLE and bool(
 def new_environment(**options: Any) -> jinja2.Environment:
     environment = sandbox.SandboxedEnvironment(
         undefined=Missing,
-        finalize=printed,
         extensions=["jinja2.ext.do", "jinja2.ext.loopcontrols"],
-        **{"trim_blocks": True, **options},
+        **{"trim_blocks": True, "finalize": printed, **options},
     )
     for kind, modules in ("filter", ANSIBLE_FILTERS), ("test", ANSIBLE_TESTS):
         table = getattr(environment, kind + "s")

@@ -12,9 +12,9 @@ if TYPE_CHECKING:
     from .values import Json
 
 WORD = re.compile(r"\w+")
-VALUE = re.compile(r"""[^\s"'=:,;]+""")
-# A secret in JSON also has fields such as `postgres` and `5432`, which must not be masked wherever they occur.
-ORDINARY = re.compile(r"[a-z]{1,11}|[0-9]{1,5}")
+PIECE = re.compile(r"""[^\s"'=:,;]{8,}""")
+# A port or a size is no secret, even if it comes from one.
+SMALL_NUMBER = re.compile(r"\b[0-9]{1,5}\b")
 
 
 def with_masks(task: Json) -> Json:
@@ -32,11 +32,13 @@ def with_masks(task: Json) -> Json:
     }
 
 
-def computed_parts(text: str, masked_text: str, task: Json, sources: list[Any]) -> list[str]:
-    """The lines of the text with a word that can only come from a secret, and those words.
+def computed_parts(
+    text: str, printed: list[str], masked_text: str, task: Json, sources: list[Any]
+) -> Json:
+    """The `lines` of the text with a word that can only come from a secret, and the `values` in them.
 
     A word comes from elsewhere if it is in the text that was rendered with masks, in one of the `sources`, or in a value of
-    the task that is no secret.
+    the task that is no secret. A value is what an expression has `printed`, or a long piece of a line.
     """
     secrets = [leaf for name in task["secrets"] for leaf in leaves(task["values"].get(name, ""))]
     pieces = {line.strip() for secret in secrets for line in secret.split("\n")}
@@ -45,15 +47,15 @@ def computed_parts(text: str, masked_text: str, task: Json, sources: list[Any]) 
     def words(line: str) -> set[str]:
         for piece in known:
             line = line.replace(piece, " ")
-        return set(WORD.findall(line))
+        return set(WORD.findall(SMALL_NUMBER.sub(" ", line)))
 
     lines = set(text.split("\n")) - set(masked_text.split("\n"))
     private = words("\n".join(lines)) - set(WORD.findall(masked_text))
     if not private:
-        return []
+        return {}
     public = json.dumps([sources, with_masks(task)], ensure_ascii=False)
     private -= set(WORD.findall(re.sub(r"\\.", " ", public)))
     lines = {line.strip() for line in lines if words(line) & private}
-    values = {value for line in lines for value in VALUE.findall(line) if words(value) & private}
-    ordinary = set(filter(ORDINARY.fullmatch, WORD.findall(" ".join(secrets))))
-    return sorted(lines | (values | private) - ordinary)
+    values = {value for value in printed if "\n" not in value}
+    values.update(piece for line in lines for piece in PIECE.findall(line))
+    return {"lines": sorted(lines), "values": sorted(v for v in values if words(v) & private)}

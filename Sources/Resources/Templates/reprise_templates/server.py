@@ -3,7 +3,7 @@
 It reads one JSON request per line and writes one answer per line, until its input ends. JinjaProcess.swift is the other side.
 
   {"files": [FILE, …]}                 answers with what the templates look up and include
-  {"files": [FILE, …], "task": TASK}   answers with {"text": …, "secrets": […]}; TemplateJob.swift describes TASK
+  {"files": [FILE, …], "task": TASK}   answers with a `Rendering`; TemplateJob.swift describes it and TASK
   {}                                   answers with Jinja2's version, and whether Ansible is installed
   {"inventory": …}                     in any request, replaces the inventory of this and later requests
 
@@ -70,9 +70,10 @@ def answer(request: Json, inventory: Json) -> Json:
 
     result = render(with_masks(task) if task["isMasked"] else task)
     if "text" in result and task["secrets"] and not task["isMasked"]:
+        printed = templates.printed
         masked = render(with_masks(task)).get("text", "")
         sources = [request["files"], inventory]
-        result["secrets"] = computed_parts(result["text"], masked, task, sources)
+        result.update(computed_parts(result["text"], printed, masked, task, sources))
     # A message may quote what a filter has made of a secret, in which the engine would not recognize it.
     is_safe = "problem" not in result or re.fullmatch(r"'\w+' is undefined", result["problem"])
     if not is_safe and task["secrets"] and render(with_masks(task)) != result:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 import jinja2
 from jinja2 import meta, nodes
 
-from .environment import new_environment
+from .environment import new_environment, printed
 from .syntax import first_unsupported, words_of
 from .values import Mistake, problem_of
 from .variables import Fleet
@@ -40,9 +40,16 @@ class Templates:
             header, _, rest = text.partition("\n")
             options = header_options(header, self.path)
             self.sources[self.main] = (rest, self.path, None)
+        # The texts that the expressions of the last rendering have printed.
+        self.printed: list[str] = []
         self.environment = new_environment(
-            loader=jinja2.FunctionLoader(self.sources.get), **options
+            loader=jinja2.FunctionLoader(self.sources.get), finalize=self.noting, **options
         )
+
+    def noting(self, value: Any) -> Any:
+        if isinstance(value, str):
+            self.printed.append(value)
+        return printed(value)
 
     def line(self, path: str | None, number: int) -> int:
         return number + (self.has_header and path == self.path)
@@ -84,6 +91,7 @@ class Templates:
 
     def render(self, inventory: Json, task: Json) -> str:
         pieces, size, most = [], 0, task["mostBytes"]
+        self.printed = []
         scope = {
             "ansible_host": task["host"],
             **Fleet(inventory, task).variables(task["host"])._scope(task["names"]),
