@@ -5,15 +5,16 @@ from served import REPRISE, eventually
 
 
 class Configuration(ConfiguredTest):
-    def test_a_mistake_changes_nothing_even_across_a_restart(self):
+    def test_the_last_good_version_stays_even_across_a_restart(self):
         self.place.write("work", ACT)
         self.serve()
         self.configure(staging=FROZEN, rest=daily("nightly", "work"))
         eventually(lambda: "nightly" in self.ada.send("GET", "/schedules").text)
+        prod = self.file.read_text().split("[environment staging]")[0]
         for line, text in enumerate(
             ("[environment staging]\nwindow = never", "[serve]\n\nlisen = :1"), 2
         ):
-            self.file.write_text(text)
+            self.file.write_text(f"{text}\n{prod}")
             where = f"{self.file}:{line}: "
             eventually(lambda where=where: where in self.ada.send("GET", "/").text)
             self.assertIn(where, self.place.reprise("doctor", status=1))

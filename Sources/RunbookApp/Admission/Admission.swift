@@ -34,7 +34,8 @@ package struct Admission: Sendable {
     self.init(
       Footprint(of: plan, binding, runbook: identity.name, inventory: inventory),
       in: identity.environment,
-      ServiceConfiguration.current?.content, runsAnsible: runsAnsible, among: { _ in true })
+      ServiceConfiguration.current?.content ?? Configuration.withoutGoodVersion,
+      runsAnsible: runsAnsible, among: { _ in true })
   }
 
   /// For a run that exists, with the hosts that it is about to adopt.
@@ -58,11 +59,12 @@ package struct Admission: Sendable {
     among matters: (Environment) -> Bool
   ) {
     let own = configuration?.environment(named: name)
-    let others = (configuration?.environments ?? []).filter {
+    let all: [Environment] = configuration?.environmentsAndDrafts ?? []
+    let others = all.filter {
       (own == nil || own?.inventory == nil && $0.inventory != nil) && matters($0)
     }
     (self.configuration, self.own, runsPrograms) = (configuration, own, runsAnsible)
-    self.footprint = configuration?.environments.isEmpty == false ? footprint() : nil
+    self.footprint = all.isEmpty ? nil : footprint()
     guard let reach = self.footprint, !reach.names.isEmpty else { return }
     for other in others {
       guard let hosts = reach.shared(with: other, runsPrograms: runsAnsible) else {

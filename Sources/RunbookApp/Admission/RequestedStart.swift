@@ -15,7 +15,7 @@ struct RequestedStart: Sendable {
     _ store: any RunStore
   ) async -> Blackout? {
     guard let configuration = ServiceConfiguration.current?.content,
-      configuration.environments.contains(where: {
+      configuration.environmentsAndDrafts.contains(where: {
         $0.blackout(at: SystemClock.wall, overriding: overrides) != nil
       })
     else { return nil }

@@ -4,7 +4,9 @@ package struct Configuration: Sendable {
   package let path: String
   let text: String
   package let file: ConfigurationFile
-  package private(set) var environments: [Environment] = []
+  package internal(set) var environments: [Environment] = []
+  /// Environments that only a later version with a mistake has. Nothing runs in them, but their hosts are closed.
+  var drafts: [Environment] = []
   package private(set) var schedules: [Schedule] = []
   package private(set) var alerts: [AlertRule] = []
 

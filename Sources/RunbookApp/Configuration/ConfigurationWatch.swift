@@ -40,7 +40,7 @@ import RunbookSystem
   }
 
   private static func isSame(_ one: ServiceConfiguration, _ other: ServiceConfiguration) -> Bool {
-    one.content.text == other.content.text && one.problem == other.problem
+    one.content.text == other.content.text && one.warning == other.warning
   }
 
   private func accept(_ configuration: Configuration) {

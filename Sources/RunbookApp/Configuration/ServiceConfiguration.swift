@@ -48,7 +48,7 @@ package struct ServiceConfiguration: Sendable {
       content = try Self.read(path, check, mayWait: source.service != nil)
     } catch {
       guard let kept, let earlier = try? Configuration(kept.text, path: path) else { throw error }
-      (content, problem) = (earlier, error.sentence(withHelp: true))
+      (content, problem) = (earlier.closingEdited(), error.sentence(withHelp: true))
     }
   }
 
@@ -64,7 +64,8 @@ package struct ServiceConfiguration: Sendable {
     var new = self
     do {
       (new.content, new.problem) = (
-        try Self.read(content.path, check, mayWait: false, known: content), nil
+        try Self.read(content.path, check, mayWait: false, known: problem == nil ? content : nil),
+        nil
       )
     } catch {
       new.problem = error.sentence(withHelp: true)
@@ -72,12 +73,13 @@ package struct ServiceConfiguration: Sendable {
       if source.service == nil, let kept = LastGoodConfiguration.read(for: content.path, by: nil) {
         new.content = (try? Configuration(kept.text, path: content.path)) ?? content
       }
+      new.content = new.content.closingEdited()
     }
     return new
   }
 
   package var warning: String? {
-    problem.map { "\($0). The last good configuration stays in force." }
+    problem.map { "\($0). The last good configuration stays in force." + content.closureNote }
   }
 
   var state: String? {

@@ -16,6 +16,8 @@ package struct Environment: Sendable {
   let offered: [RunbookPattern]
   private let windows: [Window]
   private let freezes: [Freeze]
+  /// The file has a change to it that is not in force, because of a mistake.
+  var hasUnreadChange: Bool = false
 
   private static let sources: String =
     "from file PATH [key KEY], from env VARIABLE or from command CODE"
@@ -69,6 +71,12 @@ package struct Environment: Sendable {
   /// Nil if work may start at that time.
   package func blackout(at time: Timestamp, overriding overrides: Set<Safeguard> = []) -> Blackout?
   {
+    // The change may be a window or a freeze.
+    if hasUnreadChange,
+      let needed = Safeguard.calendar.filter({ !overrides.contains($0) }).unlessEmpty
+    {
+      return Blackout(safeguards: needed, reason: "\(name) is " + Blackout.untilCorrected)
+    }
     guard let zone else { return nil }
     let now = zone.wallTime(at: time)
     var causes: [(safeguard: Safeguard, text: String)] = []

@@ -53,6 +53,7 @@ extension CommandError {
   }
 
   fileprivate var isFreeze: Bool {
-    if case .blackout(let blackout) = self { blackout.safeguards.contains(.freeze) } else { false }
+    guard case .blackout(let blackout) = self else { return false }
+    return blackout.safeguards.contains(.freeze) && !blackout.isForMistake
   }
 }
