@@ -47,7 +47,7 @@ class RoutinePages(ConfiguredTest):
         self.assertEqual(self.ada.items("/schedules")[0]["heldBy"], held)
         self.assertIn(f"reprise show {held}", self.place.reprise("schedules"))
         form = self.page(re.search(r'href="([^"]*)">Run now', page)[1])
-        self.assertRegex(form, r'name="input-level"[^>]*value="7"')
+        self.assertIn("<dt>level</dt><dd>7</dd>", form)
         preview = self.ada.api("/plans", {"runbook": "work", "environment": "prod"})
         self.assertEqual(self.start("work", status=409)["error"], "collision")
         started = self.start("work", override=["temporary-change"])

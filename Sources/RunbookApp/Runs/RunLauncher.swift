@@ -24,6 +24,8 @@ import RunbookSystem
     let start: RequestedStart
     let overrides: Set<Safeguard>
     let secrets: HandedSecrets
+    /// It starts on the server, like the schedule's own runs.
+    fileprivate(set) var isOfSchedule: Bool = false
 
     package var identity: RunIdentity { start.identity }
   }
@@ -133,7 +135,37 @@ import RunbookSystem
     guard overrides.isEmpty || guest.rights.has(.force, for: identity) else {
       throw Refusal(kind: .forbidden, reason: Role.force.lack)
     }
-    let passed = try inputs.admit(given)
+    return try request(
+      for: identity, inputs, passing: inputs.admit(given), secrets: secrets, limit: limit,
+      steps: steps, overriding: overrides, by: guest)
+  }
+
+  /// "Run now". The inputs and the limit are the configuration's, so the rules for a guest's values don't apply to them.
+  package func request(
+    for schedule: Schedule, secrets: [String: String], overriding further: [Safeguard],
+    by guest: Invitations.Guest
+  ) throws -> Request {
+    let inputs = try inputs(of: schedule.identity, for: guest)
+    guard guest.roles(on: schedule).contains(.start) else {
+      throw Refusal(kind: .forbidden, reason: Role.start.lack)
+    }
+    let mayOverride: Bool = guest.rights.has(.force, for: schedule.identity)
+    guard further.isEmpty || mayOverride else {
+      throw Refusal(kind: .forbidden, reason: Role.force.lack)
+    }
+    var result = try request(
+      for: schedule.identity, inputs, passing: schedule.inputs, secrets: secrets,
+      limit: schedule.limit, steps: StepSelection(),
+      overriding: mayOverride ? (schedule.overrides + further).withoutRepeats : [], by: guest)
+    result.isOfSchedule = true
+    return result
+  }
+
+  private func request(
+    for identity: RunIdentity, _ inputs: GuestInputs, passing passed: [String: String],
+    secrets: [String: String], limit: String?, steps: StepSelection,
+    overriding overrides: [Safeguard], by guest: Invitations.Guest
+  ) throws -> Request {
     if (steps.arguments + [limit ?? ""]).contains(where: { $0.utf8.contains(0) }) {
       throw Refusal(kind: .invalid, reason: "A value must not contain a NUL character.")
     }
@@ -246,7 +278,8 @@ import RunbookSystem
       throw RunControl.Refusal.blackout(blackout)
     }
     // With a shared database, leave the run to a standby. A typed secret could reach that only by being stored.
-    let mode = location.isDatabase && request.secrets.isEmpty ? "--queue" : "--wait-for-answers"
+    let isQueued: Bool = location.isDatabase && request.secrets.isEmpty && !request.isOfSchedule
+    let mode = isQueued ? "--queue" : "--wait-for-answers"
     let why: [String] = remark.map { ["--reason=" + $0.text] } ?? []
     let command =
       ["run", mode, "--start-key", key.description] + arguments(request)

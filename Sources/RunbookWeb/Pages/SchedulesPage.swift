@@ -83,12 +83,14 @@ struct SchedulesPage {
       """
   }
 
-  /// The usual form, so that the reader sees a preview and starts the run in their own name.
+  /// The reader sees a preview, and starts the run in their own name. Only its timer knows an external schedule's values.
   private func runNow(_ schedule: Schedule) -> Markup {
-    let address = Markup.address(
-      "start", schedule.identity.name,
-      query: [("schedule", schedule.name), ("environment", schedule.identity.environment ?? "")])
-    return "<a class=\"button\" href=\"\(address)\">\(words("Run now…", "Lancer maintenant…"))</a>"
+    let address = StartPage.address(
+      of: schedule.identity, isChosen: true, schedule: schedule.isExternal ? nil : schedule)
+    let label =
+      schedule.isExternal
+      ? words("Start by hand…", "Lancer à la main…") : words("Run now…", "Lancer maintenant…")
+    return "<a class=\"button\" href=\"\(address)\">\(label)</a>"
   }
 
   private func button(_ row: Row) -> Markup {

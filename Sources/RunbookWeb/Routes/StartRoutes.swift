@@ -36,24 +36,17 @@ import RunbookSystem
     {
       return visit.page(StartPage.menu(choices, of: name(visit), visit.words), title: name(visit))
     }
-    if let name = visit.query["schedule"] {
-      return try await form(visit, given: values(of: visit.schedule(named: name), visit))
-    }
     return try await form(visit, given: earlierValues(visit))
   }
 
-  /// For "Run now". A credential is blank, as no page shows one.
-  private func values(of schedule: Schedule, _ visit: Visit) throws -> [String: String] {
+  /// For "Run now".
+  private func schedule(_ visit: Visit) throws -> Schedule? {
+    guard let name = visit.query["schedule"] else { return nil }
+    let schedule = try visit.schedule(named: name)
     guard schedule.identity == identity(visit) else {
       throw HTTPError(.notFound, message: "There is no such schedule.")
     }
-    let plan = try launcher.inputs(of: schedule.identity, for: visit.guest).plan
-    var binding = Binding()
-    for input in plan.inputs {
-      binding.inputs[input.name] = schedule.inputs[input.name].flatMap(input.value(of:))
-    }
-    return InputFields.values(of: RunState(plan: plan, binding: binding), onlyGiven: false)
-      .merging(["limit": schedule.limit ?? ""]) { $1 }
+    return schedule.isExternal ? nil : schedule
   }
 
   /// For "Run again": the fields as the run `from` had them.
@@ -78,7 +71,8 @@ import RunbookSystem
   ) async throws -> Response {
     let inputs = try launcher.inputs(of: identity(visit), for: visit.guest)
     let body = StartPage.form(
-      identity(visit), inputs, given: given, preview: preview, refusal: refusal, needs: needs,
+      identity(visit), inputs, schedule: try schedule(visit), given: given, preview: preview,
+      refusal: refusal, needs: needs,
       warning: await runs.warning(for: identity(visit), to: visit.guest),
       mayOverride: visit.guest.rights.has(.force, for: identity(visit)), language: visit.language)
     var response = visit.page(visit.personalized(body), title: inputs.plan.title ?? name(visit))
@@ -89,12 +83,7 @@ import RunbookSystem
   private func submit(_ visit: Visit) async throws -> Response {
     let plan = try launcher.inputs(of: identity(visit), for: visit.guest).plan
     do {
-      let request = try launcher.request(
-        for: identity(visit), inputs: InputFields.read(visit.form, plan),
-        secrets: SecretFields.read(visit.form), limit: visit.form["limit"],
-        steps: StepFields.read(visit.form),
-        overriding: Safeguard.overridable(by: "run").filter { visit.form[$0.field] == "yes" },
-        by: visit.guest)
+      let request = try request(visit, plan)
       guard visit.form["do"] == "run" else {
         return try await form(
           visit, given: visit.form, preview: launcher.forecast(request, asJSON: false))
@@ -106,6 +95,19 @@ import RunbookSystem
       return try await form(
         visit, given: visit.form, refusal: blackout.refusal, needs: blackout.safeguards)
     }
+  }
+
+  private func request(_ visit: Visit, _ plan: Plan) throws -> RunLauncher.Request {
+    let secrets = SecretFields.read(visit.form)
+    let overrides = Safeguard.overridable(by: "run").filter { visit.form[$0.field] == "yes" }
+    if let schedule = try schedule(visit) {
+      return try launcher.request(
+        for: schedule, secrets: secrets, overriding: overrides, by: visit.guest)
+    }
+    return try launcher.request(
+      for: identity(visit), inputs: InputFields.read(visit.form, plan), secrets: secrets,
+      limit: visit.form["limit"], steps: StepFields.read(visit.form), overriding: overrides,
+      by: visit.guest)
   }
 
   /// Shows a new preview instead if the run would differ from the one that the form came with.
