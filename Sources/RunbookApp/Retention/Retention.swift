@@ -5,14 +5,13 @@ import RunbookSystem
 
 /// `serve --retain`: archives old runs and cleans up their hosts, in a process of its own.
 ///
-/// A class because it remembers which failed runs it has judged.
+/// A class because it remembers what it has complained of.
 @MainActor package final class Retention {
   private let age: Int
   private let directory: String
   private let store: any RunStore
   private let launcher: RunLauncher
-  /// Failed runs that await a decision about their changes.
-  private var undecided: Set<String> = []
+  private let failures: OldFailures
   private var lastComplaint: String?
 
   private static let person: String = "retention"
@@ -21,6 +20,7 @@ import RunbookSystem
   /// - Parameter age: in milliseconds.
   package init(age: Int, directory: String, store: any RunStore, launcher: RunLauncher) {
     (self.age, self.directory, self.store, self.launcher) = (age, directory, store, launcher)
+    failures = OldFailures(in: store)
   }
 
   package func start() {
@@ -29,8 +29,9 @@ import RunbookSystem
       repeat {
         let complaint: String?
         do {
+          // First, since archiving removes the successes that have overcome them.
+          try await closeSettledFailures()
           complaint = try await archive()
-          try await closeIdleFailures()
         } catch {
           say(CommandError(error).sentence(withHelp: false))
           continue
@@ -49,18 +50,9 @@ import RunbookSystem
       as: Self.person)
   }
 
-  /// Nobody closes a schedule's failed checks, and they would stay for ever.
-  private func closeIdleFailures() async throws {
-    let query = RunQuery(idleSince: SystemClock.wall + -age) {
-      $0.isScheduled && $0.outcome == .failed
-    }
-    var runs = try await RunCursor(query, in: store)
-    while let run = try await runs.next() {
-      guard run.owner == nil, !undecided.contains(run.id) else { continue }
-      guard (try? await store.state(of: run.id))?.hasTouchedHosts == false else {
-        undecided.insert(run.id)
-        continue
-      }
+  /// Nobody closes the failures of schedules and alerts, and they would stay for ever.
+  private func closeSettledFailures() async throws {
+    for run in try await failures.settled(idleSince: SystemClock.wall + -age) {
       // The next round tries again.
       try? await launcher.takeOver(run, ["close"], as: Self.person)
     }

@@ -38,12 +38,7 @@ enum PreviousRun {
       || !state.questions.isEmpty || state.isStoppedByOperator
     // Closing is tried once for each due time.
     let isTried = state.closedBy != nil && run.lastEvent >= due
-    let mayBeActing = state.inFlight.contains { key in
-      state.attempts[key].flatMap { state.index.step($0.task.step) }?.changesHost != false
-    }
-    let needsDecision =
-      state.hasSomethingToUndo || !state.unsettled.isEmpty || HalfDone(state) != nil
-    if !isExpected, !isTried, !needsDecision, !mayBeActing { self = .idle(run) }
+    if !isExpected, !isTried, state.hasLeftNothingToDecide { self = .idle(run) }
   }
 }
 
