@@ -13,7 +13,7 @@ PROGRAMS = Path("/usr/lib/postgresql/15/bin")
 
 @pytest.fixture(scope="class")
 def postgres(request):
-    """Sets the class's `database` to the URL of an empty one, in a server of its own."""
+    """Sets the class's `database` to the URL of an empty one, in a server of its own, `postmaster`."""
     if not (PROGRAMS / "initdb").exists():
         pytest.skip("needs PostgreSQL")
     with tempfile.TemporaryDirectory(prefix="postgres-") as directory:
@@ -31,7 +31,7 @@ def postgres(request):
         try:
             is_ready = [PROGRAMS / "pg_isready", "-q", "-d", url]
             eventually(lambda: subprocess.run(is_ready).returncode == 0)
-            request.cls.database = url
+            request.cls.database, request.cls.postmaster = url, server
             yield
         finally:
             # Fast: it ends its connections.

@@ -22,7 +22,7 @@ package struct WebApplication: Sendable {
     if let accessLog { router.add(middleware: AccessLog(file: accessLog)) }
     router.add(middleware: ResponsePolicy(commands: location.commands))
     router.add(middleware: RequestValidator(publicURL: publicURL, routes: routes))
-    PublicRoutes(authenticator: authenticator, store: store).register(on: router)
+    PublicRoutes(authenticator: authenticator, probe: StateProbe(of: store)).register(on: router)
 
     // Middleware applies to every route that is registered after it, and to unknown paths.
     router.add(middleware: authenticator)

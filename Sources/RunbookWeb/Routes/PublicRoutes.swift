@@ -1,12 +1,11 @@
 import Hummingbird
 import RunbookCore
-import RunbookEngine
 import RunbookReport
 
 /// The routes that need no invitation.
 struct PublicRoutes {
   let authenticator: Authenticator
-  let store: any RunStore
+  let probe: StateProbe
 
   func register(on router: Router<WebContext>) {
     router.get("page.css") { _, _ in asset(PageAssets.style, type: "text/css") }
@@ -23,8 +22,8 @@ struct PublicRoutes {
 
   /// Says no more than whether the runs can be read, since anyone may ask.
   private func health() async -> Response {
-    (try? await store.runs(limit: 1)) == nil
-      ? .text("the state can't be read", status: .serviceUnavailable) : .text("ok")
+    await probe.isReadable()
+      ? .text("ok") : .text("the state can't be read", status: .serviceUnavailable)
   }
 
   /// An asset's URL changes with its content, so it can be cached forever.
