@@ -46,7 +46,7 @@ class OldFailures(ConfiguredTest):
         latest = {self.run_it("look"), self.run_it("dump", "--limit=a"), self.run_it("edit")}
         latest.add(self.run_it("asks", "--yes"))
         self.serve("--retain=1s", "--archive-to=archive", *LOGIN)
-        eventually(lambda: not overcome & {run["run"] for run in place.runs()}, seconds=30)
+        eventually(lambda: not overcome & {run["run"] for run in place.runs()})
         left = {run["run"]: run["state"] for run in place.runs()}
         expected = dict.fromkeys(open_ones, "failed") | dict.fromkeys(latest, "succeeded")
         self.assertEqual(left, expected)
