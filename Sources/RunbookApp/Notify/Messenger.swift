@@ -98,7 +98,7 @@ import RunbookSystem
       if due.isEmpty, !notices.isLeft {
         // While the run has an owner, more messages may follow.
         guard await isLost(receiver.run) else { continue }
-        due = [notices.death]
+        due = [DueMessage(failure: notices.death, in: notices.state)]
       }
       atWork.insert(key)
       Task { [due] in
@@ -116,30 +116,13 @@ import RunbookSystem
     resting = resting.filter { now < $0.value }
   }
 
-  /// The messages that the receiver wants and has not had.
-  private func due(_ notices: Notices, to receiver: ReceiverPosition) async throws(JournalError) -> [Notice] {
-    let new = notices.all.filter { $0.event > receiver.event }
-    guard notices.state.plan.receivers?.dropFirst(receiver.number).first?.isForFailures == true,
-      let run = notices.state.description
-    else { return new }
-    guard new.contains(where: { $0.trouble != nil || $0.kind == .ends }) else { return [] }
-    let isRoutine = run.operator.hasPrefix(Schedule.personPrefix)
-    let earlier = try await standingFailures(before: run, ofSameStarter: isRoutine)
-    return notices.changesOfState(after: earlier, isRoutine: isRoutine).filter { $0.event > receiver.event }
-  }
+  private var alarms: Alarms { Alarms(store: store, messenger: self) }
 
-  /// Those of the last run of its runbook that has failed or succeeded.
-  private func standingFailures(before run: RunDescription, ofSameStarter: Bool) async throws(JournalError) -> [Notice] {
-    let query = RunQuery(limit: 10, before: run.id) {
-      $0.identity == run.identity && $0.notStarted?.isPlanned != true && (!ofSameStarter || $0.operator == run.operator)
-    }
-    for earlier in try await store.runs(query) where earlier.notStarted?.isOverlap != true {
-      if earlier.state == .ended(.succeeded) { return [] }
-      // An unreadable run must not silence this one.
-      guard let notices = try? await read(earlier.id, upTo: earlier.eventCount) else { continue }
-      if let failures = notices.standingFailures { return failures }
-    }
-    return []
+  /// The messages that the receiver wants and has not had.
+  private func due(_ notices: Notices, to receiver: ReceiverPosition) async throws(JournalError) -> [DueMessage] {
+    guard notices.state.plan.receivers?.dropFirst(receiver.number).first?.isForFailures == true
+    else { return notices.all.filter { $0.event > receiver.event }.map { DueMessage(notice: $0) } }
+    return try await alarms.due(of: notices, after: receiver.event)
   }
 
   /// Whether the run has been interrupted for over a minute. One that is resumed sooner needs no message.
@@ -153,12 +136,13 @@ import RunbookSystem
     return clock.now() > since + 60_000
   }
 
-  /// Posts a message that reports no event. False if it should be tried again.
+  /// Sends a message that reports no event. False if it should be tried again.
   func send(_ notice: Notice, of notices: Notices, to receiver: ReceiverDeclaration) async -> Bool {
-    guard let address = await address(receiver, notices.state), throttled[address].map({ $0 <= clock.now() }) ?? true,
-      case .responded(let response) = await post(notice, of: notices, to: address)
-    else { return false }
-    return response.isAccepted || response.isRefusal
+    guard let (address, destination) = await destination(of: receiver, notices.state) else { return false }
+    // A pager escalates by itself, and a reminder would reopen an incident that is resolved.
+    if destination.isPager, notice.kind == .reminds || notice.trouble == nil { return true }
+    guard throttled[address].map({ $0 <= clock.now() }) ?? true else { return false }
+    return await send(DueMessage(failure: notice, in: notices.state), of: notices.state, to: destination).isSettled
   }
 
   func knows(_ run: String) -> Bool { runs[run] != nil }
@@ -182,107 +166,109 @@ import RunbookSystem
 
   /// - Parameter due: empty if none of the remaining events needs a message.
   private func tell(
-    _ receiver: ReceiverPosition, _ due: [Notice], _ notices: Notices
+    _ receiver: ReceiverPosition, _ due: [DueMessage], _ notices: Notices
   ) async throws(JournalError) {
-    let next = due.first
-    var told = receiver
-    told.until = Timestamp(milliseconds: 0)
-    guard let notice = next, notice.time > clock.now() + -Self.patience,
-      let declared = notices.state.plan.receivers?.dropFirst(receiver.number).first
-    else {
-      told.event = next?.event ?? notices.event
+    func pass(to event: Int) async throws(JournalError) {
+      var told = receiver
+      (told.event, told.until) = (event, Timestamp(milliseconds: 0))
       _ = try await store.move(receiver, to: told)
-      return
     }
-    guard let address = await address(declared, notices.state) else {
+    guard let next = due.first, next.notice.time > clock.now() + -Self.patience,
+      let declared = notices.state.plan.receivers?.dropFirst(receiver.number).first
+    else { return try await pass(to: due.first?.notice.event ?? notices.event) }
+    if try await alarms.mustWait(next, of: receiver.run, to: declared) { return }
+    guard let (address, destination) = await destination(of: declared, notices.state) else {
       resting[[receiver.run, String(receiver.number)]] = clock.now() + 60_000
       return
     }
+    // Only the address says whether this is a pager, which takes nothing but failures and recoveries. It is also told of the
+    // recovery from a death, since it ignores one that it does not know.
+    var wanted = destination.isPager ? due : due.filter { !$0.followsOnlyDeaths }
+    if destination.isPager, next.subjects.isEmpty {
+      wanted = try await alarms.due(of: notices, after: receiver.event)
+      if let first = wanted.first, try await alarms.mustWait(first, of: receiver.run, to: declared) { return }
+    }
+    if wanted.isEmpty { return try await pass(to: due[due.count - 1].notice.event) }
+    var held = receiver
     if let until = throttled[address], until > clock.now() {
-      told.until = until
-      _ = try await store.move(receiver, to: told)
+      held.until = until
+      _ = try await store.move(receiver, to: held)
       return
     }
-    var claimed = receiver
-    claimed.until = clock.now() + Self.lease
-    guard try await store.move(receiver, to: claimed) else { return }
+    held.until = clock.now() + Self.lease
+    guard try await store.move(receiver, to: held) else { return }
+    let (event, until) = await deliver(wanted, of: notices.state, to: destination, at: address, declared)
+    var told = receiver
+    (told.event, told.until) = (event ?? receiver.event, until ?? Timestamp(milliseconds: 0))
+    _ = try await store.move(held, to: told)
+  }
+
+  /// Sends the first message. Returns the last event that is dealt with, or else when to try again.
+  private func deliver(
+    _ due: [DueMessage], of state: RunState, to destination: Receiver, at address: String, _ declared: ReceiverDeclaration
+  ) async -> (event: Int?, until: Timestamp?) {
+    let notice = due[0].notice
     let age = clock.now().milliseconds - notice.time.milliseconds
-    // Back off: the older the message, the longer the pause.
-    let pause = min(max(age / 2, 2_000), 600_000)
-    let failed = "webhook delivery failed: the receiver in \(declared.origin.place)"
-    switch await post(notice, of: notices, to: address) {
+    let failed = "\(destination.name) delivery failed: the receiver in \(declared.origin.place)"
+    switch await send(due[0], of: state, to: destination) {
     case .lacksCurl:
       lacksCurl = true
       complain(once: "notifications can't be sent (`notify`): curl is not installed")
-    case .noResponse(let problem):
-      complain(once: "\(failed) \(problem); retrying for up to a day")
-      told.until = clock.now() + pause
-    case .responded(let response) where response.isAccepted: told.event = notice.event
-    case .responded(let response) where response.isRefusal:
-      complain(once: "\(failed) responded with status \(response.status); the message is dropped")
-      told.event = notice.event
-    case .responded(let response):
-      // Status 500 may be about this message or about the receiver. Only the next message can tell.
-      if response.status == 500, response.retryAfter == nil, age > precedence,
-        let later = due.dropFirst().first,
-        case .responded(let next) = await post(later, of: notices, to: address), next.isAccepted
+      return (nil, nil)
+    case .accepted(let warning):
+      if let warning { complain(once: "\(failed) \(warning); the others have the message") }
+      return (notice.event, nil)
+    case .refused(let problem):
+      complain(once: "\(failed) \(problem); the message is dropped")
+      return (notice.event, nil)
+    case .failed(let problem, let retryAfter, let mayBeMessage):
+      // Only the next message can tell whether the trouble is with this one. A pager's recovery is no substitute for it.
+      if mayBeMessage, age > precedence, !destination.isPager, let later = due.dropFirst().first,
+        await send(later, of: state, to: destination).isAccepted
       {
-        complain(once: "\(failed) responded with status 500; the message is dropped")
-        told.event = later.event
-        break
+        complain(once: "\(failed) \(problem); the message is dropped")
+        return (later.notice.event, nil)
       }
-      complain(once: "\(failed) responded with status \(response.status); retrying for up to a day")
-      told.until = clock.now() + (response.retryAfter.map { max($0, 1_000) } ?? pause)
-      if response.retryAfter != nil { throttled[address] = told.until }
+      complain(once: "\(failed) \(problem); retrying for up to a day")
+      // Back off: the older the message, the longer the pause.
+      let until = clock.now() + (retryAfter.map { max($0, 1_000) } ?? min(max(age / 2, 2_000), 600_000))
+      if retryAfter != nil { throttled[address] = until }
+      return (nil, until)
     }
-    _ = try await store.move(claimed, to: told)
   }
 
-  private func post(
-    _ notice: Notice, of notices: Notices, to address: String
-  ) async -> Webhook.Outcome {
+  private func send(_ message: DueMessage, of run: RunState, to destination: Receiver) async -> Delivery {
     let page = try? await InvitationStore(store, state: state).read().address
-    let run = notices.state.runID
-    let link = page.map { $0 + (RunID.isValid(run) ? Markup.address("run", run) : Markup.address("schedules")) }
-    let message = ChatMessage(notice, of: notices.state, link: link)
-    return await blocking { Webhook(address: address).post(message) }
+    let link = page.map { $0 + (RunID.isValid(run.runID) ? Markup.address("run", run.runID) : Markup.address("schedules")) }
+    switch destination {
+    case .chat(let webhook):
+      let chat = ChatMessage(message.notice, of: run, link: link)
+      return await blocking { webhook.post(chat) }
+    case .mail(let relay):
+      let (mail, machine) = (MailMessage(message, of: run, link: link), Person.current.machine)
+      return await blocking { relay.send(mail, from: machine) }
+    case .pager(let pager):
+      guard let events = try? await PagerEvent.all(for: message, of: run, link: link, in: store) else {
+        return .failed("can't be told while the state is unusable")
+      }
+      return await blocking { pager.send(events) }
+    }
   }
 
   private func complain(once text: String) {
     if complaints.insert(text).inserted { say(text) }
   }
 
-  /// The receiver's URL, with its secrets read afresh for each message; nil if it can't be built here.
-  private func address(_ receiver: ReceiverDeclaration, _ state: RunState) async -> String? {
-    let reader = SecretReading(
-      state.plan, state.binding, directory: state.description?.directory ?? "")
-    var address = ""
-    for piece in receiver.address.pieces {
-      guard case .name(let name) = piece,
-        let secret = receiver.secrets.first(where: { $0.id == name })
-      else {
-        address += state.text(
-          Template([piece]), for: TaskID(""), environment: receiver.environment)
-        continue
-      }
-      do throws(SecretProblem) {
-        address += String(decoding: try await reader.read(secret), as: UTF8.self)
-      } catch {
-        complain(
-          once: "can't notify the receiver in \(receiver.origin.place): "
-            + "the secret \(error.name) can't be read: \(error.reason)")
-        return nil
-      }
+  /// Nil if its address can't be built here.
+  private func destination(
+    of receiver: ReceiverDeclaration, _ state: RunState
+  ) async -> (address: String, destination: Receiver)? {
+    do throws(Receiver.Problem) {
+      let address = try await receiver.url(in: state)
+      return (address, try Receiver(address))
+    } catch {
+      complain(once: "can't notify the receiver in \(receiver.origin.place): \(error.text)")
+      return nil
     }
-    let isWhole =
-      ["http://", "https://"].contains(where: address.hasPrefix)
-      && address.utf8.allSatisfy { (0x21...0x7E).contains($0) }
-    if !isWhole {
-      complain(
-        once:
-          "can't notify the receiver in \(receiver.origin.place): its address is not "
-          + "an HTTP or HTTPS URL")
-    }
-    return isWhole ? address : nil
   }
 }

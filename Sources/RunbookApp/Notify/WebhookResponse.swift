@@ -8,6 +8,14 @@ struct WebhookResponse: Sendable {
   /// The `Retry-After` header in milliseconds, at most an hour.
   let retryAfter: Int?
 
+  var delivery: Delivery {
+    if isAccepted { return .accepted() }
+    let text = "responded with status \(status)"
+    return isRefusal
+      ? .refused(text)
+      : .failed(text, retryAfter: retryAfter, mayBeMessage: status == 500 && retryAfter == nil)
+  }
+
   var isAccepted: Bool { (200..<300).contains(status) }
 
   /// Sending the same message again would get the same response. Redirects are not followed.

@@ -38,16 +38,28 @@ package struct StartRecord {
     takeReceivers(of: plan)
   }
 
+  /// Records the hosts and steps that were asked for, so that only a success of the same work mends the refusal.
+  package mutating func choose(limit: [String], steps: StepSelection, inventory: String?) {
+    source.description.limit = limit
+    source.description.inventory = inventory.map(Path.whole)
+    source.binding.selection = steps.isEmpty ? nil : steps
+  }
+
   /// Keeps only what a receiver's address may need.
   private mutating func takeReceivers(of runbook: Plan) {
     let whole = environment?.applied(to: runbook) ?? runbook
     source.plan = Plan(
       name: source.plan.name, title: source.plan.title, origin: source.plan.origin,
-      inputs: whole.inputs,
+      inputs: [],
       receivers: whole.receivers, environments: whole.environments)
     for index in whole.environments.indices { source.plan.environments[index].shell = "" }
-    source.binding = Binding()
-    for input in whole.inputs {
+    source.binding.inputs = [:]
+    take(whole.inputs)
+  }
+
+  private mutating func take(_ declared: [InputDeclaration]) {
+    source.plan.inputs += declared
+    for input in declared {
       source.binding.inputs[input.name] =
         (inputs[input.name] ?? environment?.inputs[input.name]).flatMap(input.value(of:))
         ?? input.defaultValue
@@ -65,6 +77,8 @@ package struct StartRecord {
     // Its environment's are taken as they are now.
     plan.receivers?.removeAll { $0.origin.file == last.description.configuration }
     if plan.receivers?.isEmpty == false { takeReceivers(of: plan) }
+    // The inputs tell which work was refused.
+    take(plan.inputs.filter { input in !source.plan.inputs.contains { $0.name == input.name } })
   }
 
   /// An empty runbook in the place of one that does not compile.

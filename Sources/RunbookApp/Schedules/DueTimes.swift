@@ -103,3 +103,8 @@ import RunbookReport
       through: last)
   }
 }
+
+extension NotStarted {
+  /// An `external` schedule has seen no run.
+  var isExternalMiss: Bool { reason.hasSuffix(", and nothing started it in time") }
+}

@@ -146,12 +146,11 @@ struct DeclarationLowering: FilePass {
         return .name(name)
       }
     }
-    if case .text(let text)? = pieces.first, text != "?",
-      !["http://", "https://"].contains(where: text.hasPrefix)
-    {
-      report(
-        .outOfRange, "this is not an HTTP URL", address.range,
-        help: "it must start with `https://` or `http://`")
+    let rules = ReceiverRules(address) { name in
+      if case .secret? = symbols.values[name]?.kind { true } else { false }
+    }
+    if let mistake = rules.mistake {
+      report(.outOfRange, mistake.text, address.range, help: mistake.help)
     }
     builder.add(
       ReceiverDeclaration(

@@ -39,7 +39,7 @@ package struct ChatMessage: Sendable {
   }
 
   package func json(for service: Service, limit: Int = Limits.chatBytes) -> String {
-    let id = "\(run)-\(notice.event)" + (notice.repetition.map { "-\($0)" } ?? "")
+    let id = notice.id(in: run)
     let lastLine = link.map { "\n" + $0 } ?? ""
     let (plain, escaped) = text(for: service, limit: limit - lastLine.utf8.count)
     return JSONWriter.text {

@@ -22,6 +22,11 @@ enum ChatText {
     return result
   }
 
+  /// Undoes `inert`, so that a command can be copied from the text.
+  static func withoutJoiners(_ text: String) -> String {
+    String(text.unicodeScalars.filter { $0 != joiner })
+  }
+
   /// For a receiver whose syntax is unknown: `<URL|label>` loses its separator.
   static func withoutLinkLabels(_ text: String) -> String {
     var isInBrackets = false

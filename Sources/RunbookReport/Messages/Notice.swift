@@ -15,12 +15,16 @@ package struct Notice: Hashable, Sendable {
   package var text: String
   /// For a failure, its cause: the same words if it happens again.
   package var trouble: String?
-  var isSuccess: Bool = false
+  package var isSuccess: Bool = false
+  /// What the run was doing at the time. A correction may change that.
+  package var work: Work?
 }
 
 /// Folds the events of a run into the notifications for its receivers (`notify`).
 package struct Notices: Sendable {
   package private(set) var all: [Notice] = []
+  /// The `death` of each owner that another has followed. It may have been reported meanwhile.
+  package private(set) var deaths: [Notice] = []
   package private(set) var state: RunState
   /// The number of events taken so far.
   package private(set) var event = 0
@@ -67,6 +71,7 @@ package struct Notices: Sendable {
 
   package mutating func take(_ fact: Fact) {
     let denied = state.owner.denied?.task
+    if case .ownerTook = fact.event, took > 0, !isLeft { deaths.append(death) }
     state.apply(fact)
     event += 1
     let isWish = hasJustOpened
@@ -229,6 +234,7 @@ package struct Notices: Sendable {
     let result: [String] = kind == .begins ? [] : StatedResult(state)?.lines(ReportWords(.en)) ?? []
     return Notice(
       event: event, kind: kind, time: time,
-      text: ChatText.inert((result + [Printable.text(text)]).joined(separator: "\n")), trouble: trouble)
+      text: ChatText.inert((result + [Printable.text(text)]).joined(separator: "\n")), trouble: trouble,
+      work: Work(state))
   }
 }

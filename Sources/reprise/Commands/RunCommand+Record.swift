@@ -12,10 +12,13 @@ extension RunCommand {
     if case .journal = error, !error.isForAnotherRun { return }
     // So it does if another run is at work, since that will end by itself.
     if scheduled, case .collision(let collision) = error, collision.cause == .atWork { return }
-    let start = StartRecord(
+    var start = StartRecord(
       chosen.name, in: chosen.place.directory, environment: chosen.environment.name,
       inputs: (try? chosen.given.values()) ?? [:],
       by: Person.current.name)
+    start.choose(
+      limit: (try? chosen.limit.words) ?? [], steps: chosen.steps.selection,
+      inventory: chosen.given.inventory)
     do {
       let store = try await common.location.openStore(forNewRun: true)
       let id = try await start.write(
