@@ -26,6 +26,17 @@ class Mail(ConfiguredTest):
     def work(self, *words, status=1):
         return self.place.reprise("run", "work", *words, status=status, warnings=True)
 
+    def test_an_environment_spells_out_only_an_address_without_a_credential(self):
+        server = MailServer(self)
+        self.place.write("work", LOOK)
+        relay = f"127.0.0.1:{server.port}?from=reprise@example.test&to=ops@example.test"
+        for url in (f"smtp://robot:hunter22@{relay}", "http://127.0.0.1:1/v2/enqueue?routing_key=k"):
+            self.configure(prod=f"notify = on failure {url}")
+            self.assertIn("stored with every run", self.run_in("prod", "work", status=64))
+        self.configure(prod=f"notify = on failure smtp://{relay}")
+        self.run_in("prod", "work", status=1)
+        self.assertEqual(len(server.mails), 1)
+
     def test_a_failure_and_its_recovery_are_mailed(self):
         server = MailServer(self)
         self.write(server, to="ops@example.test,dba+night@example.test")

@@ -22,6 +22,10 @@ package struct Environment: Sendable {
   private static let sources: String =
     "from file PATH [key KEY], from env VARIABLE or from command CODE"
 
+  private static var addressWithCredential: some RegexComponent {
+    /^(on\s+failure\s+)?(smtps?:\/\/[^?]*@|https?:\S*\/v2\/enqueue\?\S*routing_key=)/
+  }
+
   init(_ section: ConfigurationFile.Section, in file: String) throws(ConfigurationFile.Mistake) {
     try section.refuseAll(but: [
       "inventory", "offer", "input", "secret", "notify", "remind-after", "time-zone", "window",
@@ -54,6 +58,11 @@ package struct Environment: Sendable {
     }
     for setting in section.all("notify") {
       let origin = Origin(file: file, line: setting.line, column: 1)
+      if setting.value?.contains(Self.addressWithCredential) == true {
+        throw setting.mistake(
+          "the password or routing key in this address would be stored with every run",
+          help: "save the address in a file, and write `from file PATH` in its place")
+      }
       receivers.append(
         try setting.read("`on failure` or nothing, and then a URL, " + Self.sources) {
           Self.receiver($0, at: origin)
@@ -110,12 +119,12 @@ package struct Environment: Sendable {
   }
 
   private static func receiver(_ text: String, at origin: Origin) -> ReceiverDeclaration? {
-    if let match = text.wholeMatch(of: /on\s+failure\s+([hf].*)/) {
+    if let match = text.wholeMatch(of: /on\s+failure\s+([hfs].*)/) {
       var receiver = receiver(String(match.1), at: origin)
       receiver?.isForFailures = true
       return receiver
     }
-    if text.wholeMatch(of: /https?:\/\/[!-~]+/) != nil {
+    if text.wholeMatch(of: /(http|smtp)s?:\/\/[!-~]+/) != nil {
       return ReceiverDeclaration(address: Template(text: text), origin: origin)
     }
     return source(text, at: origin).map { source in
