@@ -286,7 +286,7 @@ def test_what_a_filter_makes_of_a_secret_is_masked_also_after_a_resume(desk):
     assert [text for text in COMPUTED if text in screens + stored(desk)] == []
 
 
-@pytest.mark.parametrize("password", ["aB3:x9=Q;k7", "swordfish", "staple a battery"])
+@pytest.mark.parametrize("password", ["aB3:x9=Q;k7", "swordfish", "staple a battery", "4821-9934"])
 def test_a_field_of_a_secret_is_masked_in_logs_and_fails_no_output(desk, password):
     desk.environment["TOKEN"] = f"db-1.invalid/5432/{password}"
     site(
@@ -303,6 +303,23 @@ def test_a_field_of_a_secret_is_masked_in_logs_and_fails_no_output(desk, passwor
     desk.run()
     assert "db-1.invalid/web-1" in stored(desk) and "bad value 5432" in stored(desk)
     assert password not in stored(desk)
+
+
+def test_a_computed_secret_reaches_neither_an_output_nor_a_shell(desk):
+    look = "step look for web { output pw from `sed s/^pw=// HERE/$host.conf` }"
+    site(desk, "pw={{ token | upper }}\n", TOKEN, look)
+    screens = desk.reprise("run", "work", status=1)
+    assert "contains a secret" in " ".join(screens.split())
+    file = desk.directory / "web-1.conf"
+    screens += desk.reprise("shell", "work", "look@web-1", "--", "cat", str(file))
+    assert SECRET.upper() not in screens + stored(desk)
+
+
+def test_a_url_with_several_hosts_holds_no_credential(desk):
+    url = "amqp://app@mq1:5672,app@mq2:5672"
+    site(desk, "{{ queue }}", hosts=ansible(queue=url))
+    desk.run()
+    assert written(desk) == url
 
 
 @pytest.mark.parametrize("choice", [["--rewind"], ["--adopt", "--accept=put"]])

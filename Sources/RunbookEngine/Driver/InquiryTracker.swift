@@ -197,7 +197,7 @@ final class InquiryTracker {
     case .poll(let id), .recheck(let id, _), .refresh(let id), .reloadSecretOutputs(let id):
       answers = secrets.conceal(question.inquiry.answers, of: id)
     case .compare, .lock, .unlock, .upload:
-      answers = question.inquiry.answers.map(secrets.vault.redactorOfData.redact)
+      answers = question.inquiry.answers.map(secrets.vault.redactor.sparingNames.redact)
     }
     switch question.subject {
     case .poll(let id): run.record(.polled(id, end, answers: answers))

@@ -79,7 +79,7 @@ final class OutputCollector {
     _ share: OutputShare, isOver: Bool
   ) -> Bool {
     let printed: OutputDeclaration? = stream == .output ? printedOutput(of: key) : nil
-    let redactor: Redactor = printed == nil ? secrets.vault.redactor : secrets.vault.redactorOfData
+    let redactor: Redactor = printed == nil ? secrets.vault.redactor : secrets.vault.redactor.sparingNames
     var bytes = redactor.redact(
       raw, isFinal: isOver && known.offset + raw.count >= size, room: share.room)
     if let printed, !raw.starts(with: bytes) { refuseMasked(printed, of: key) }

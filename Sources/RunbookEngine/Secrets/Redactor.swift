@@ -16,6 +16,9 @@ package struct Redactor: Sendable {
   private var hexadecimal = PatternMatcher()
   /// The values that quoting may change, as `Reading.unquoted` reads them.
   private var unquoted = PatternMatcher()
+  /// What templates have computed from the values, which is not searched for in base64 or hexadecimal.
+  private var computed: GrowingMatcher = GrowingMatcher()
+  private var names: GrowingMatcher = GrowingMatcher()
   private var mayBeEscaped: Bool = false
   private var hasQuotes: Bool = false
   private var values: Set<[UInt8]> = []
@@ -47,6 +50,19 @@ package struct Redactor: Sendable {
     unquoted.link()
     base64.link()
     hexadecimal.link()
+  }
+
+  mutating func add(_ rendering: Rendering) {
+    computed.add(rendering.secrets)
+    names.add(rendering.names)
+  }
+
+  /// For text that the engine uses, such as an output. The name of a host must not fail an output because a connection
+  /// string has it too.
+  var sparingNames: Redactor {
+    var result: Redactor = self
+    result.names = GrowingMatcher()
+    return result
   }
 
   /// The value itself, and as it stands between the quotes of a shell, of SQL or of CSV. One may be inside another, as
@@ -200,10 +216,11 @@ package struct Redactor: Sendable {
     of bytes: [UInt8], isFinal: Bool
   ) -> [(Reading, PatternMatcher)] {
     let raw = Reading(bytes)
-    var all = [(raw, plain), (raw.base64, base64), (raw.hexadecimal, hexadecimal)]
+    let texts: [PatternMatcher] = [plain] + computed.matchers + names.matchers
+    var all = texts.map { (raw, $0) } + [(raw.base64, base64), (raw.hexadecimal, hexadecimal)]
     if bytes.contains(UInt8(ascii: "\\")) {
       let text = Reading(escaped: bytes, isFinal: isFinal)
-      all += [(text, plain), (text.base64, base64)]
+      all += texts.map { (text, $0) } + [(text.base64, base64)]
     }
     if mayBeQuotedTwice(bytes) { all.append((raw.unquoted(isFinal: isFinal), unquoted)) }
     let hasPlus = bytes.contains(UInt8(ascii: "+"))

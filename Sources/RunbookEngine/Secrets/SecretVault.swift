@@ -23,8 +23,6 @@ package struct SecretProblem: Error, Hashable, Sendable {
 /// The secrets of a run while it is driven: in memory only.
 package struct SecretVault: Sendable {
   package private(set) var redactor = Redactor()
-  /// Nil until `redactor` also masks a `Rendering`'s values.
-  private var narrowRedactor: Redactor?
   private var values: [SecretID: [UInt8]] = [:]
   /// Every value that this process has seen. All of them are masked.
   private var met: [SecretID: Set<[UInt8]>] = [:]
@@ -65,7 +63,6 @@ package struct SecretVault: Sendable {
   /// Stores the current values, and masks them in everything that is journaled from now on.
   package mutating func keep(_ found: [SecretID: [UInt8]]) {
     redactor.add(found.values)
-    narrowRedactor?.add(found.values)
     for (id, value) in found {
       values[id] = value
       met[id, default: []].insert(value)
@@ -73,19 +70,12 @@ package struct SecretVault: Sendable {
   }
 
   /// Masks what a template has computed from secrets.
-  mutating func mask(_ rendering: Rendering) {
-    if narrowRedactor == nil, !rendering.values.isEmpty { narrowRedactor = redactor }
-    redactor.add((rendering.lines + rendering.values).map { Array($0.utf8) })
-    narrowRedactor?.add(rendering.lines.map { Array($0.utf8) })
-  }
+  mutating func mask(_ rendering: Rendering) { redactor.add(rendering) }
 
-  /// For text that the engine uses, such as an output. It spares a `Rendering`'s values: the name of a host must not
-  /// fail an output because a connection string has it too.
-  var redactorOfData: Redactor { narrowRedactor ?? redactor }
-
+  /// The value of an output keeps its names.
   func redact(_ answer: ProbeAnswer) -> ProbeAnswer {
     var shown: ProbeAnswer = redactor.redact(answer)
-    if answer.stage == .output, let narrowRedactor { shown.text = narrowRedactor.redact(answer).text }
+    if answer.stage == .output, shown.text != answer.text { shown.text = redactor.sparingNames.redact(answer).text }
     return shown
   }
 

@@ -34,3 +34,15 @@ package struct EarlierRenderings: Sendable {
     return jobs
   }
 }
+
+extension SecretVault {
+  /// A redactor that also masks what the run's present templates have computed from these secrets.
+  package func redactor(for state: RunState, renderingWith files: any LocalFiles) async -> Redactor {
+    var (earlier, result): (EarlierRenderings, Redactor) = (EarlierRenderings(), redactor)
+    earlier.add(state)
+    for job in earlier.takeJobs(with: self) {
+      if case .success(let rendering) = await job.render(with: files) { result.add(rendering) }
+    }
+    return result
+  }
+}

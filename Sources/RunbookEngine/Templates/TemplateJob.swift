@@ -21,15 +21,15 @@ package struct TemplateJob: Sendable {
 /// A template's text for one task.
 package struct Rendering: Sendable {
   package let text: String
-  /// The lines that the template has computed from a secret. They are secrets themselves.
-  let lines: [String]
-  /// The computed values in those lines. Some are harmless, such as the host in a connection string.
-  let values: [String]
+  /// The lines and values that the template has computed from a secret, except for `names`.
+  let secrets: [String]
+  /// Those that look like a name. They may be harmless, such as the host in a connection string.
+  let names: [String]
 
-  package init(text: String, lines: [String] = [], values: [String] = []) {
+  package init(text: String, secrets: [String] = [], names: [String] = []) {
     self.text = text
-    self.lines = lines
-    self.values = values
+    self.secrets = secrets
+    self.names = names
   }
 }
 

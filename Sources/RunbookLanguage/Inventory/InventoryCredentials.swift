@@ -58,10 +58,11 @@ struct InventoryCredentials {
         && text.wholeMatch(of: #/(?:\{\{[^}]*\}\})?/[^\n]*/#) != nil)
   }
 
+  /// A port before a comma or a semicolon is none, as in `amqp://app@mq1:5672,app@mq2:5672`.
   private static func password(inURL text: String) -> String? {
     guard text.contains("://") else { return nil }
     return text.firstMatch(
-      of: #/://(?:\{\{[^}]*\}\}|(?!\{\{)[^/?#:\s])*:((?:\{\{[^}]*\}\}|(?!\{\{)[^/?#\s])+)@/#
+      of: #/://(?:\{\{[^}]*\}\}|(?!\{\{)[^/?#:\s])*:(?![0-9]+[,;])((?:\{\{[^}]*\}\}|(?!\{\{)[^/?#\s])+)@/#
     ).map { String($0.1) }
   }
 

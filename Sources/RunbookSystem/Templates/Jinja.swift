@@ -56,7 +56,7 @@ package enum Jinja {
     guard case .string(let text)? = answer["text"] else {
       throw .unavailable("its answer has no text")
     }
-    return Rendering(text: text, lines: words(answer["lines"]), values: words(answer["values"]))
+    return Rendering(text: text, secrets: words(answer["secrets"]), names: words(answer["names"]))
   }
 
   private static func ask(

@@ -12,9 +12,12 @@ if TYPE_CHECKING:
     from .values import Json
 
 WORD = re.compile(r"\w+")
-PIECE = re.compile(r"""[^\s"'=:,;]{8,}""")
+# What a program may quote of a line: the text between spaces, or between the usual separators too.
+PIECES = [re.compile(r"""[^\s"']{8,}"""), re.compile(r"""[^\s"'=:,;]{8,}""")]
 # A port or a size is no secret, even if it comes from one.
-SMALL_NUMBER = re.compile(r"\b[0-9]{1,5}\b")
+SMALL_NUMBER = re.compile(r"[0-9]{1,5}")
+# As of a host, a user or a key in YAML.
+NAME = re.compile(r"[a-z]{1,15}[0-9]{0,3}([._-][a-z]{0,15}[0-9]{0,3})*:?|[0-9]{1,3}(\.[0-9]{1,3}){3}")
 
 
 def with_masks(task: Json) -> Json:
@@ -35,7 +38,7 @@ def with_masks(task: Json) -> Json:
 def computed_parts(
     text: str, printed: list[str], masked_text: str, task: Json, sources: list[Any]
 ) -> Json:
-    """The `lines` of the text with a word that can only come from a secret, and the `values` in them.
+    """The lines of the text with a word that can only come from a secret, and the values in them, as `names` and `secrets`.
 
     A word comes from elsewhere if it is in the text that was rendered with masks, in one of the `sources`, or in a value of
     the task that is no secret. A value is what an expression has `printed`, or a long piece of a line.
@@ -47,7 +50,7 @@ def computed_parts(
     def words(line: str) -> set[str]:
         for piece in known:
             line = line.replace(piece, " ")
-        return set(WORD.findall(SMALL_NUMBER.sub(" ", line)))
+        return set(WORD.findall(line))
 
     lines = set(text.split("\n")) - set(masked_text.split("\n"))
     private = words("\n".join(lines)) - set(WORD.findall(masked_text))
@@ -55,7 +58,13 @@ def computed_parts(
         return {}
     public = json.dumps([sources, with_masks(task)], ensure_ascii=False)
     private -= set(WORD.findall(re.sub(r"\\.", " ", public)))
-    lines = {line.strip() for line in lines if words(line) & private}
+
+    def is_computed(part: str) -> bool:
+        return bool(own := words(part) & private) and not SMALL_NUMBER.fullmatch(" ".join(own))
+
+    lines = {line.strip() for line in lines if is_computed(line)}
     values = {value for value in printed if "\n" not in value}
-    values.update(piece for line in lines for piece in PIECE.findall(line))
-    return {"lines": sorted(lines), "values": sorted(v for v in values if words(v) & private)}
+    values.update(value for line in lines for piece in PIECES for value in piece.findall(line))
+    parts = lines.union(filter(is_computed, values))
+    names = set(filter(NAME.fullmatch, parts))
+    return {"secrets": sorted(parts - names), "names": sorted(names)}
