@@ -30,7 +30,8 @@ class OldFailures(ConfiguredTest):
         (place.directory / "trouble").touch()
         overcome = {self.run_it("look", status=1), self.run_it("dump", "--limit=a", status=1)}
         host.signal(9)
-        overcome.add(self.run_it("dump", "--limit=b", "--reconnect-for=1ms", status=69))
+        overcome.add(self.run_it("dump", "--limit=a", "--reconnect-for=1ms", status=69))
+        unreached = self.run_it("dump", "--limit=b", "--reconnect-for=1ms", status=69)
         host.start()
         place.write("asks", 'step go { confirm "Go?" }')
         cancelled = self.run_it("asks", status=75)
@@ -49,4 +50,4 @@ class OldFailures(ConfiguredTest):
         eventually(lambda: not overcome & {run["run"] for run in place.runs()})
         left = {run["run"]: run["state"] for run in place.runs()}
         expected = dict.fromkeys(open_ones, "failed") | dict.fromkeys(latest, "succeeded")
-        self.assertEqual(left, expected)
+        self.assertEqual(left, expected | {unreached: "stopped"})

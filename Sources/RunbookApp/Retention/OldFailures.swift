@@ -54,7 +54,6 @@ import RunbookEngine
       undecided[run.id] = run.eventCount
       return false
     }
-    if !state.hasTouchedHosts { return true }
     for success in successes {
       if let binding = try? await store.bindings(of: success.id).last,
         binding.repeats(state.binding, without: success.without)
