@@ -49,6 +49,9 @@ class UnreadChanges(ConfiguredTest):
             (good + f"{FROZEN}\n[serve]\nlisen = :1", {"staging"}),
             (good.replace("window = ", "# why\n window=") + "[schedule prod]\ncron = x", set()),
             (good + f"[serve]\n{FROZEN}", both),
+            (good + "[alert prod]\nrunbook = look", set()),
+            (good + f"[alert disk]\n{FROZEN}", both),
+            (FROZEN.replace("freeze =", "freez") + "\n" + good, both),
             ("\0", both),
         ):
             self.file.write_text(text)

@@ -9,10 +9,10 @@ struct ConfigurationOutline {
     let heading: [String]
     var lines: [String] = []
 
-    /// A mistyped heading counts too, unless it looks like a schedule's.
+    /// A mistyped heading counts too, unless it looks like a schedule's or an alert's.
     var isForEnvironment: Bool {
-      heading.count > 1 && Suggestion.nearest(to: heading[0], among: ["schedule"]) == nil
-        && heading[0] != "schedule"
+      let others: [String] = ["schedule", "alert"]
+      return heading.count > 1 && !others.contains(heading[0]) && Suggestion.nearest(to: heading[0], among: others) == nil
     }
   }
 
@@ -51,6 +51,9 @@ struct ConfigurationOutline {
   /// The windows and freezes that stand in none of these environments, nor in a new one.
   func strayRules(among known: [String]) -> [String] {
     blocks.filter { !$0.isForEnvironment && !known.contains($0.heading.joined(separator: " ")) }
-      .flatMap(\.lines).filter { $0.hasPrefix("freeze=") || $0.hasPrefix("window=") }
+      .flatMap(\.lines).filter { line in
+        let (word, rules) = (String(line.lowercased().prefix(while: \.isLetter)), ["freeze", "window"])
+        return rules.contains(word) || Suggestion.nearest(to: word, among: rules) != nil
+      }
   }
 }
