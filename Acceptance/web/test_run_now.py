@@ -11,6 +11,7 @@ input keep = 1 reserved
 input site = "none"
 input source = "postgres://db/app"
 step act { run `echo "$keep $site $source" >> acted` rollback `rm acted` }
+step note { write "HERE/source.conf" { content "$source\\n" } }
 """
 VALUES = "input = keep=7\ninput = site=copy\ninput = source=postgres://u:hunter2@db/app\n"
 ACTED = ["7 copy postgres://u:hunter2@db/app"]
@@ -18,7 +19,7 @@ ACTED = ["7 copy postgres://u:hunter2@db/app"]
 
 class RunNowTest(ConfiguredTest):
     def schedule(self, prod="", more=""):
-        self.place.write("work", INPUTS)
+        self.place.write("work", INPUTS.replace("HERE", str(self.place.directory)))
         self.configure(f"input = site=main\n{prod}", rest=daily("job", "work", more=VALUES + more))
         self.serve()
         page = html.unescape(self.ada.send("GET", "/schedules").text)

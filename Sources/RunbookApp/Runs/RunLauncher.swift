@@ -24,6 +24,8 @@ import RunbookSystem
     let start: RequestedStart
     let overrides: Set<Safeguard>
     let secrets: HandedSecrets
+    /// The inputs with a credential, each with its masked form. A schedule's are not the guest's to see.
+    fileprivate let credentials: [String: String]
     /// It starts on the server, like the schedule's own runs.
     fileprivate(set) var isOfSchedule: Bool = false
 
@@ -190,7 +192,8 @@ import RunbookSystem
       environment: try identity.environment.map(Environment.named),
       start: RequestedStart(identity: identity, inputs: passed, limit: limit, steps: steps),
       overrides: Set(overrides),
-      secrets: try HandedSecrets(secrets, for: inputs.plan))
+      secrets: try HandedSecrets(secrets, for: inputs.plan),
+      credentials: Dictionary(passed.values.map { ($0, mask($0)) }) { $1 }.filter { $0.key != $0.value })
   }
 
   /// The run as it would begin, with its hosts.
@@ -215,6 +218,10 @@ import RunbookSystem
       ["plan", "--with-digest"] + (asJSON ? [] : ["--as-table"]) + arguments(request),
       asJSON: asJSON, record: request.record,
       environment: variables(for: request.person, request.secrets))
+    for (value, masked) in request.credentials where request.isOfSchedule {
+      program.output.replace(value.utf8, with: masked.utf8)
+      program.errors.replace(value, with: masked)
+    }
     let line = program.output.prefix { $0 != UInt8(ascii: "\n") }
     let digest = PreviewDigest(argument: String(decoding: line, as: UTF8.self))
     if digest != nil { program.output = Array(program.output.dropFirst(line.count + 1)) }
