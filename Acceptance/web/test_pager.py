@@ -39,6 +39,33 @@ class Paging(ConfiguredTest):
         for file in (self.place.directory / "state").glob("reprise.sqlite*"):
             self.assertNotIn(ROUTING_KEY.encode(), file.read_bytes())
 
+    def test_a_refused_value_is_not_mended_by_the_default(self):
+        self.healthy.touch()
+        self.place.environment["TRIGGER_UNIT"] = "work.timer"
+        self.work("--input=size=many", status=None)
+        self.work()
+        self.assertEqual(self.pager.actions, ["trigger"])
+
+    def test_the_same_limit_recovers_on_a_new_host(self):
+        hosts = self.place.runbooks / "hosts.txt"
+        head = 'inventory "hosts.txt" hosts all where name != "" hosts db where name != "web-1"\n'
+        steps = "step look for all { check `test -e healthy` }\nstep more for db { check `true` }"
+        self.place.write("work", self.pager.declared(self.place) + head + steps)
+        hosts.write_text("name,reprise_connection\nweb-1,local\ndb-old,local\n")
+        self.work("--limit=db", status=1)
+        hosts.write_text(hosts.read_text().replace("db-old", "db-new"))
+        self.healthy.touch()
+        self.work("--limit=db")
+        self.assertEqual(self.pager.actions, ["trigger", "resolve"])
+
+    def test_an_exec_pages_nobody(self):
+        (self.place.directory / "hosts.txt").write_text("name,reprise_connection\nweb-1,local\n")
+        url = f"http://127.0.0.1:{self.pager.port}/v2/enqueue?routing_key={ROUTING_KEY}"
+        (self.place.directory / "pager").write_text(url)
+        self.configure(prod="inventory = hosts.txt\nnotify = on failure from file pager")
+        self.place.reprise("exec", "--environment=prod", "web-1", "false", status=1)
+        self.assertEqual(self.pager.events, [])
+
     def test_another_state_has_its_own_incidents(self):
         other = Place(self, no_proxy="*")
         other.write("work", self.pager.declared(other) + LOOK)

@@ -9,6 +9,8 @@ struct DueMessage: Sendable {
   var subjects: Set<Verdict.Subject> = []
   /// A success after nothing worse than a dead process, which has perhaps not been reported.
   var followsOnlyDeaths: Bool = false
+  /// It reports a dead process, which is noticed a minute late.
+  var isDeath: Bool = false
 }
 
 extension DueMessage {
@@ -59,6 +61,18 @@ extension DueMessage {
           && $0.time < message.notice.time && !$0.subjects.isDisjoint(with: message.subjects)
       }
       if isUntold { return true }
+    }
+    return false
+  }
+
+  /// Whether the same work has succeeded since the failure.
+  func isMended(_ failure: DueMessage) async throws(JournalError) -> Bool {
+    let time: Timestamp = failure.notice.time
+    for subject in failure.subjects {
+      for run in try await store.runs(subject.query(limit: Self.horizon, activeSince: time))
+      where await verdicts(of: run).contains(where: { $0.isSuccess && $0.time > time && $0.subjects.contains(subject) }) {
+        return true
+      }
     }
     return false
   }
@@ -157,9 +171,6 @@ extension Binding {
   /// Spares reading the plan and the events of most runs that have done other work.
   fileprivate func isSurelyOtherWork(than other: Binding) -> Bool {
     if (selection == nil) != (other.selection == nil) { return true }
-    if givenInputs?.contains(where: { inputs[$0] != other.inputs[$0] ?? inputs[$0] }) == true {
-      return true
-    }
-    return lost != nil && Set(hosts.map(\.name)).isDisjoint(with: other.hosts.map(\.name))
+    return givenInputs?.contains { inputs[$0] != other.inputs[$0] ?? inputs[$0] } == true
   }
 }

@@ -4,10 +4,14 @@ import RunbookSystem
 /// One call of curl. Its options go to standard input: they may be secret, and anyone can read a process's arguments.
 struct Curl {
   private var options: [String] = [
-    "output = /dev/null", "dump-header = -", "max-time = 10", "globoff", "silent",
+    "output = /dev/null", "dump-header = -", "connect-timeout = 10", "globoff", "silent",
   ]
+  private let seconds: Int
 
-  init(url: String, protocols: String) {
+  /// - Parameter seconds: for the whole exchange.
+  init(url: String, protocols: String, seconds: Int = 10) {
+    self.seconds = seconds
+    set("max-time", String(seconds))
     set("url", url)
     set("proto", "=" + protocols)
   }
@@ -26,7 +30,7 @@ struct Curl {
   func run(_ judge: (Int32, [UInt8]) -> Delivery?) -> Delivery {
     let input = Array((options.joined(separator: "\n") + "\n").utf8)
     do throws(Program.Failure) {
-      let curl = try Program.run("curl", ["--disable", "--config", "-"], input: input, seconds: 15)
+      let curl = try Program.run("curl", ["--disable", "--config", "-"], input: input, seconds: seconds + 5)
       return judge(curl.exitStatus, curl.output) ?? .failed(Self.problem(curl.exitStatus))
     } catch {
       switch error {

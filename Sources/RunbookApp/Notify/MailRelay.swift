@@ -56,7 +56,8 @@ struct MailRelay: Sendable {
     }
     // curl greets with the URL's path, or else with the name of the file.
     let name = machine.wholeMatch(of: /[A-Za-z0-9][A-Za-z0-9.\-]*/) != nil ? machine : "localhost"
-    var curl = Curl(url: server + "/" + name, protocols: "smtp,smtps")
+    // A relay may filter a mail before it answers. This leaves it most of the `Messenger`'s lease.
+    var curl = Curl(url: server + "/" + name, protocols: "smtp,smtps", seconds: 45)
     curl.set("upload-file", file)
     curl.set("mail-from", sender)
     for recipient in recipients { curl.set("mail-rcpt", recipient) }

@@ -99,6 +99,7 @@ import RunbookSystem
         // While the run has an owner, more messages may follow.
         guard await isLost(receiver.run) else { continue }
         due = [DueMessage(failure: notices.death, in: notices.state)]
+        due[0].isDeath = true
       }
       atWork.insert(key)
       Task { [due] in
@@ -188,6 +189,8 @@ import RunbookSystem
       wanted = try await alarms.due(of: notices, after: receiver.event)
       if let first = wanted.first, try await alarms.mustWait(first, of: receiver.run, to: declared) { return }
     }
+    // Nothing would resolve the incident of a death whose recovery is past.
+    if destination.isPager, next.isDeath, try await alarms.isMended(next) { wanted = [] }
     if wanted.isEmpty { return try await pass(to: due[due.count - 1].notice.event) }
     var held = receiver
     if let until = throttled[address], until > clock.now() {
@@ -247,6 +250,8 @@ import RunbookSystem
     case .mail(let relay):
       let (mail, machine) = (MailMessage(message, of: run, link: link), Person.current.machine)
       return await blocking { relay.send(mail, from: machine) }
+    // Whoever has typed an `exec` sees its result.
+    case .pager where run.binding.command != nil: return .accepted()
     case .pager(let pager):
       guard let events = try? await PagerEvent.all(for: message, of: run, link: link, in: store) else {
         return .failed("can't be told while the state is unusable")

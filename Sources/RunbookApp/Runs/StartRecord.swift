@@ -60,9 +60,9 @@ package struct StartRecord {
   private mutating func take(_ declared: [InputDeclaration]) {
     source.plan.inputs += declared
     for input in declared {
-      source.binding.inputs[input.name] =
-        (inputs[input.name] ?? environment?.inputs[input.name]).flatMap(input.value(of:))
-        ?? input.defaultValue
+      // An invalid value must not pass for the default, whose success would then announce a recovery.
+      let text: String? = inputs[input.name] ?? environment?.inputs[input.name]
+      source.binding.inputs[input.name] = text.map { input.value(of: $0) ?? .string($0) } ?? input.defaultValue
     }
   }
 
