@@ -100,7 +100,9 @@ class Alerts(AlertedTest):
 
     def test_a_rolling_that_has_failed_does_not_go_on_to_the_next_host(self):
         head = CLEAN.split("step clean")[0]
-        self.serve(head + "rolling web by 1 { step look on web { check `echo $mount $days; false` } }")
+        self.serve(
+            head + "rolling web by 1 { step look on web { check `echo $mount $days; false` } }"
+        )
         [run] = self.deliver(delivery(alert("web-1")), 201)
         self.sender.wait(run, "failed")
         self.deliver(delivery(alert("web-2")), 429)

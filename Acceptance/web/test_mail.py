@@ -30,7 +30,10 @@ class Mail(ConfiguredTest):
         server = MailServer(self)
         self.place.write("work", LOOK)
         relay = f"127.0.0.1:{server.port}?from=reprise@example.test&to=ops@example.test"
-        for url in (f"smtp://robot:hunter22@{relay}", "http://127.0.0.1:1/v2/enqueue?routing_key=k"):
+        for url in (
+            f"smtp://robot:hunter22@{relay}",
+            "http://127.0.0.1:1/v2/enqueue?routing_key=k",
+        ):
             self.configure(prod=f"notify = on failure {url}")
             self.assertIn("stored with every run", self.run_in("prod", "work", status=64))
         self.configure(prod=f"notify = on failure smtp://{relay}")

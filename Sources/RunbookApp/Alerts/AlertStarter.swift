@@ -72,7 +72,9 @@ import RunbookSystem
     }
     let busy: RunLauncher.Refusal = RunLauncher.Refusal(
       kind: .busy,
-      reason: "\(rule.identity.name) works on its hosts in turn, and another of its runs is open or has failed.")
+      reason:
+        "\(rule.identity.name) works on its hosts in turn, and another of its runs is open or has failed."
+    )
     if takingTurns, !starting.insert(rule.identity).inserted { throw busy }
     defer { if takingTurns { starting.remove(rule.identity) } }
     if takingTurns, try await isUnfinished(rule.identity) { throw busy }
@@ -84,7 +86,8 @@ import RunbookSystem
   /// A `rolling` would not go on to the next host after a failure either.
   private func isUnfinished(_ runbook: RunIdentity) async throws -> Bool {
     if try await store.openRuns().contains(where: { $0.identity == runbook }) { return true }
-    return try await store.runs(RunQuery(limit: 1) { $0.identity == runbook && $0.hasStarted }).first?.isOver == false
+    return try await store.runs(RunQuery(limit: 1) { $0.identity == runbook && $0.hasStarted })
+      .first?.isOver == false
   }
 }
 

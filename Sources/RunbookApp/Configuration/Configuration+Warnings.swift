@@ -46,7 +46,8 @@ extension Configuration {
             "this matches no runbook of `reprise list`"
           case "runbook" where plan(value) == nil: "the runbook \(value) is missing or has errors"
           case "runbook"
-          where section.kind == .alert && section.all("environment").isEmpty && environments.contains { $0.offers(value) }:
+          where section.kind == .alert && section.all("environment").isEmpty
+            && environments.contains { $0.offers(value) }:
             "an environment offers \(value), so this alert needs `environment`"
           case "runbook" where section.kind == .schedule:
             plan(value).flatMap { obstacle(to: section.name, $0) }

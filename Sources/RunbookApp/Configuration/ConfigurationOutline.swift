@@ -12,7 +12,8 @@ struct ConfigurationOutline {
     /// A mistyped heading counts too, unless it looks like a schedule's or an alert's.
     var isForEnvironment: Bool {
       let others: [String] = ["schedule", "alert"]
-      return heading.count > 1 && !others.contains(heading[0]) && Suggestion.nearest(to: heading[0], among: others) == nil
+      return heading.count > 1 && !others.contains(heading[0])
+        && Suggestion.nearest(to: heading[0], among: others) == nil
     }
   }
 
@@ -52,7 +53,9 @@ struct ConfigurationOutline {
   func strayRules(among known: [String]) -> [String] {
     blocks.filter { !$0.isForEnvironment && !known.contains($0.heading.joined(separator: " ")) }
       .flatMap(\.lines).filter { line in
-        let (word, rules) = (String(line.lowercased().prefix(while: \.isLetter)), ["freeze", "window"])
+        let (word, rules) = (
+          String(line.lowercased().prefix(while: \.isLetter)), ["freeze", "window"]
+        )
         return rules.contains(word) || Suggestion.nearest(to: word, among: rules) != nil
       }
   }

@@ -70,7 +70,9 @@ extension DueMessage {
     let time: Timestamp = failure.notice.time
     for subject in failure.subjects {
       for run in try await store.runs(subject.query(limit: Self.horizon, activeSince: time))
-      where await verdicts(of: run).contains(where: { $0.isSuccess && $0.time > time && $0.subjects.contains(subject) }) {
+      where await verdicts(of: run).contains(where: {
+        $0.isSuccess && $0.time > time && $0.subjects.contains(subject)
+      }) {
         return true
       }
     }

@@ -30,7 +30,8 @@ struct Curl {
   func run(_ judge: (Int32, [UInt8]) -> Delivery?) -> Delivery {
     let input = Array((options.joined(separator: "\n") + "\n").utf8)
     do throws(Program.Failure) {
-      let curl = try Program.run("curl", ["--disable", "--config", "-"], input: input, seconds: seconds + 5)
+      let curl = try Program.run(
+        "curl", ["--disable", "--config", "-"], input: input, seconds: seconds + 5)
       return judge(curl.exitStatus, curl.output) ?? .failed(Self.problem(curl.exitStatus))
     } catch {
       switch error {

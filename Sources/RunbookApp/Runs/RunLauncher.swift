@@ -193,7 +193,9 @@ import RunbookSystem
       start: RequestedStart(identity: identity, inputs: passed, limit: limit, steps: steps),
       overrides: Set(overrides),
       secrets: try HandedSecrets(secrets, for: inputs.plan),
-      credentials: Dictionary(passed.values.map { ($0, mask($0)) }) { $1 }.filter { $0.key != $0.value })
+      credentials: Dictionary(passed.values.map { ($0, mask($0)) }) { $1 }.filter {
+        $0.key != $0.value
+      })
   }
 
   /// The run as it would begin, with its hosts.

@@ -62,7 +62,8 @@ package struct StartRecord {
     for input in declared {
       // An invalid value must not pass for the default, whose success would then announce a recovery.
       let text: String? = inputs[input.name] ?? environment?.inputs[input.name]
-      source.binding.inputs[input.name] = text.map { input.value(of: $0) ?? .string($0) } ?? input.defaultValue
+      source.binding.inputs[input.name] =
+        text.map { input.value(of: $0) ?? .string($0) } ?? input.defaultValue
     }
   }
 

@@ -82,7 +82,8 @@ import RunbookTransport
       return .notStarted("the run no longer has its step")
     }
     let host: HostInquiry = try await connect(to: id, transport)
-    let redactor: Redactor = await secrets.vault.redactor(for: state, renderingWith: LocalFileReading())
+    let redactor: Redactor = await secrets.vault.redactor(
+      for: state, renderingWith: LocalFileReading())
     let person: String = Person.current.signature
     let (command, check): (String?, String?) = record(of: work, shell, redactor)
     do {

@@ -79,7 +79,8 @@ final class OutputCollector {
     _ share: OutputShare, isOver: Bool
   ) -> Bool {
     let printed: OutputDeclaration? = stream == .output ? printedOutput(of: key) : nil
-    let redactor: Redactor = printed == nil ? secrets.vault.redactor : secrets.vault.redactor.sparingNames
+    let redactor: Redactor =
+      printed == nil ? secrets.vault.redactor : secrets.vault.redactor.sparingNames
     var bytes = redactor.redact(
       raw, isFinal: isOver && known.offset + raw.count >= size, room: share.room)
     if let printed, !raw.starts(with: bytes) { refuseMasked(printed, of: key) }
@@ -104,13 +105,17 @@ final class OutputCollector {
 
   /// The output whose value is what the attempt prints.
   private func printedOutput(of key: AttemptKey) -> OutputDeclaration? {
-    guard let attempt = run.state.attempts[key], attempt.attempt.purpose == .forward else { return nil }
+    guard let attempt = run.state.attempts[key], attempt.attempt.purpose == .forward else {
+      return nil
+    }
     return run.state.index.step(attempt.task.step)?.outputs.first { $0.source == nil }
   }
 
   /// Fails a printed output that was partly masked: later steps would take the asterisks for the value.
   private func refuseMasked(_ output: OutputDeclaration, of key: AttemptKey) {
-    guard let id = run.state.attempts[key]?.task, run.state.tasks[id]?.outputFailure == nil else { return }
+    guard let id = run.state.attempts[key]?.task, run.state.tasks[id]?.outputFailure == nil else {
+      return
+    }
     run.record(.outputUnreadable(id, name: output.name, problem: SecretKeeper.masked))
   }
 

@@ -15,7 +15,8 @@ final class SecretKeeper {
   private let context: DriverContext
   private let run: RunRecorder
 
-  init(_ context: DriverContext, _ run: RunRecorder, vault: SecretVault, earlier: EarlierRenderings) {
+  init(_ context: DriverContext, _ run: RunRecorder, vault: SecretVault, earlier: EarlierRenderings)
+  {
     self.context = context
     self.run = run
     self.vault = vault

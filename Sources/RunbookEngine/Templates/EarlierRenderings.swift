@@ -20,7 +20,9 @@ package struct EarlierRenderings: Sendable {
     if state.plan.secrets.isEmpty { return }
     let steps: Set<StepPath> = Set(state.index.steps.filter { $0.jinjaTemplate != nil }.map(\.path))
     if steps.isEmpty { return }
-    tasks += state.tasks.values.filter { steps.contains($0.id.step) && !$0.attempts.isEmpty }.map { ($0.id, state) }
+    tasks += state.tasks.values.filter { steps.contains($0.id.step) && !$0.attempts.isEmpty }.map {
+      ($0.id, state)
+    }
   }
 
   /// Removes those whose secrets are in the vault.
@@ -37,7 +39,8 @@ package struct EarlierRenderings: Sendable {
 
 extension SecretVault {
   /// A redactor that also masks what the run's present templates have computed from these secrets.
-  package func redactor(for state: RunState, renderingWith files: any LocalFiles) async -> Redactor {
+  package func redactor(for state: RunState, renderingWith files: any LocalFiles) async -> Redactor
+  {
     var (earlier, result): (EarlierRenderings, Redactor) = (EarlierRenderings(), redactor)
     earlier.add(state)
     for job in earlier.takeJobs(with: self) {

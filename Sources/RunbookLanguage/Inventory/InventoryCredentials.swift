@@ -62,7 +62,8 @@ struct InventoryCredentials {
   private static func password(inURL text: String) -> String? {
     guard text.contains("://") else { return nil }
     return text.firstMatch(
-      of: #/://(?:\{\{[^}]*\}\}|(?!\{\{)[^/?#:\s])*:(?![0-9]+[,;])((?:\{\{[^}]*\}\}|(?!\{\{)[^/?#\s])+)@/#
+      of:
+        #/://(?:\{\{[^}]*\}\}|(?!\{\{)[^/?#:\s])*:(?![0-9]+[,;])((?:\{\{[^}]*\}\}|(?!\{\{)[^/?#\s])+)@/#
     ).map { String($0.1) }
   }
 

@@ -17,7 +17,9 @@ PIECES = [re.compile(r"""[^\s"']{8,}"""), re.compile(r"""[^\s"'=:,;]{8,}""")]
 # A port or a size is no secret, even if it comes from one.
 SMALL_NUMBER = re.compile(r"[0-9]{1,5}")
 # As of a host, a user or a key in YAML.
-NAME = re.compile(r"[a-z]{1,15}[0-9]{0,3}([._-][a-z]{0,15}[0-9]{0,3})*:?|[0-9]{1,3}(\.[0-9]{1,3}){3}")
+NAME = re.compile(
+    r"[a-z]{1,15}[0-9]{0,3}([._-][a-z]{0,15}[0-9]{0,3})*:?|[0-9]{1,3}(\.[0-9]{1,3}){3}"
+)
 
 
 def with_masks(task: Json) -> Json:
