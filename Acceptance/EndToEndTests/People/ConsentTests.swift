@@ -107,11 +107,12 @@ struct ConsentTests {
 
   @Test func invitingAgainKeepsAGuestReadOnly() async throws {
     let place = try Workplace()
-    let address = try await place.reprise("invite", "audit", "--read-only").text
+    try await place.reprise("invite", "audit", "--read-only")
     let again = try await place.reprise("invite", "audit")
-    #expect(again.text == address && again.errorText.contains("--read-write"))
+    #expect(again.errorText.contains("--read-write"))
+    #expect(try await place.reprise("invite").text == "audit  read-only\n")
     #expect(try await place.reprise("invite", "audit", "--read-only", "--read-write").status == 64)
-    #expect(try await place.reprise("invite", "audit", "--read-write").text != address)
+    #expect(try await place.reprise("invite", "audit", "--read-write").status == 0)
     #expect(try await place.reprise("invite").text == "audit\n")
   }
 }
