@@ -42,18 +42,19 @@ package struct RunOpening: Sendable {
   /// Starts a new run, or queues it for a standby.
   ///
   /// - Parameter previewed: the checksums of the local files that the run's preview has shown.
+  /// - Parameter due: when a queued run is to start, if not at once.
   package init(
-    beginning description: RunDescription, plan: Plan, binding: Binding, isQueued: Bool = false,
+    beginning description: RunDescription, plan: Plan, binding: Binding, isQueued: Bool = false, due: Timestamp? = nil,
     overrides: Set<Safeguard> = [], previewed: [String: String] = [:], by opener: Opener
   ) {
     self.init(
-      beginning: description, in: RunState(plan: plan, binding: binding), isQueued: isQueued,
+      beginning: description, in: RunState(plan: plan, binding: binding), isQueued: isQueued, due: due,
       overrides: overrides, previewed: previewed, by: opener)
   }
 
   /// - Parameter state: a state to which no event has been applied.
   package init(
-    beginning description: RunDescription, in state: RunState, isQueued: Bool = false,
+    beginning description: RunDescription, in state: RunState, isQueued: Bool = false, due: Timestamp? = nil,
     overrides: Set<Safeguard> = [], previewed: [String: String] = [:], by opener: Opener
   ) {
     self.state = state
@@ -63,7 +64,7 @@ package struct RunOpening: Sendable {
     override(overrides, opener)
     if !previewed.isEmpty { record(.filesRead(previewed, .preview), opener) }
     if !isQueued { takeLocks(opener) }
-    if isQueued { record(.ownerLeft(.queued), opener) }
+    if isQueued { record(.ownerLeft(due.map(StopReason.deferred) ?? .queued), opener) }
   }
 
   /// Resumes a run. `state` is the fold over its journal.

@@ -120,26 +120,31 @@ extension RunStore {
   /// Resolves a RUN argument: an id, a unique id prefix, or a runbook's name for its latest run. Nil means
   /// the most recently active run.
   ///
+  /// - Parameter isVisible: the other runs are taken not to exist.
   /// - Parameter isMeant: given a runbook's name, prefer its latest unfinished run that passes this test.
   /// - Throws: `ambiguousRun` with the ids where several fit; `noSuchRun` with names that are close (nil
   ///   where none was given).
   package func find(
-    _ name: String?, where isMeant: (@Sendable (RunSummary) -> Bool)? = nil
+    _ name: String?, among isVisible: @escaping @Sendable (RunKind) -> Bool = { _ in true },
+    where isMeant: (@Sendable (RunSummary) -> Bool)? = nil
   ) async throws(JournalError) -> RunSummary {
     guard let name else {
-      guard let last = try await lastActive() else { throw .noSuchRun(nil, suggestions: []) }
+      guard let last = try await lastActive(among: isVisible) else { throw .noSuchRun(nil, suggestions: []) }
       return last
     }
     // A runbook's name wins over an id that happens to start with it.
-    if let run = try await summary(ifAny: name) { return run }
-    if let run = try await latest(of: name, where: isMeant) { return run }
-    let fitting = RunID.isValid(name) ? try await ids(beginningWith: name, limit: 8) : []
+    if let run = try await summary(ifAny: name), isVisible(run.kind) { return run }
+    if let run = try await latest(of: name, among: isVisible, where: isMeant) { return run }
+    var fitting: [String] = []
+    for id in RunID.isValid(name) ? try await ids(beginningWith: name, limit: 8) : [] {
+      if try await isVisible(summary(of: id).kind) { fitting.append(id) }
+    }
     guard let run = fitting.first else {
-      let kinds = try await census().keys.filter(\.hasStarted)
+      let kinds = try await census().keys.filter { $0.hasStarted && isVisible($0) }
       let names = kinds.map(\.runbook).sorted() + kinds.map(\.identity.description).sorted()
       throw .noSuchRun(
         name,
-        suggestions: [names, try await runs(limit: 1000).map(\.id)].compactMap {
+        suggestions: [names, try await runs(RunQuery(limit: 1000, where: isVisible)).map(\.id)].compactMap {
           Suggestion.nearest(to: name, among: $0)
         })
     }

@@ -76,7 +76,7 @@ package struct ChildProcess: Sendable {
 
   /// The exit status (128 + the signal's number after a signal) of a child that has closed its
   /// output, so is about to end. Nil: it did not end in time and was killed.
-  func reap(by deadline: Deadline) -> Int32? {
+  package func reap(by deadline: Deadline) -> Int32? {
     var status: Int32 = 0
     while true {
       switch retryOnInterrupt({ waitpid(pid, &status, WNOHANG) }) {

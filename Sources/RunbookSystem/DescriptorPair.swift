@@ -10,9 +10,9 @@ package struct DescriptorPair {
   package let second: Int32
 
   /// Nil: the process has no descriptor left; `errno` says which limit.
-  package init?() {
+  package init?(_ kind: __socket_type = SOCK_STREAM) {
     var descriptors: [Int32] = [-1, -1]
-    let type = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue)
+    let type = Int32(kind.rawValue | SOCK_CLOEXEC.rawValue)
     guard socketpair(AF_UNIX, type, 0, &descriptors) == 0 else { return nil }
     first = descriptors[0]
     second = descriptors[1]

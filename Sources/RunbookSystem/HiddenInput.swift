@@ -9,7 +9,7 @@ package enum HiddenInput {
 
   /// Standard output may be a pipe: prompts go to standard error.
   package static var isAvailable: Bool {
-    isatty(0) == 1 && isatty(2) == 1 && tcgetpgrp(0) == getpgrp()
+    Terminal.canRead && Terminal.isTerminal(.error)
   }
 
   /// Nil after Ctrl-C or Ctrl-D, or once `isCancelled`.
@@ -17,6 +17,12 @@ package enum HiddenInput {
     after prompt: String, isEchoed: Bool = false, isCancelled: () -> Bool = { false }
   ) -> [UInt8]? {
     terminal.withLock { _ in
+      for line in prompt.split(separator: "\n", omittingEmptySubsequences: false) {
+        rows.add(1 + max(0, line.count - 1) / Terminal.size(.error).width, ordering: .relaxed)
+      }
+      if let caller = CallerTerminal.current {
+        return caller.line(after: prompt, on: .error, isEchoed: isEchoed, isCancelled: isCancelled)
+      }
       var before = termios()
       guard tcgetattr(0, &before) == 0 else { return nil }
       var quiet = before
@@ -28,9 +34,6 @@ package enum HiddenInput {
       Output.error.write(prompt)
       var hasNewline: Bool = false
       defer { if !hasNewline { Output.error.write("\n") } }
-      for line in prompt.split(separator: "\n", omittingEmptySubsequences: false) {
-        rows.add(1 + max(0, line.count - 1) / Terminal.size(.error).width, ordering: .relaxed)
-      }
       while !Deadline(after: .milliseconds(100)).wait(for: POLLIN, on: 0) {
         if isCancelled() { return nil }
       }

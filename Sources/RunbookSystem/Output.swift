@@ -44,6 +44,7 @@ package final class Output: Sendable {
   package func write(_ bytes: [UInt8]) { bytes.withUnsafeBytes { write($0) } }
 
   private func write(_ bytes: UnsafeRawBufferPointer) {
+    if descriptor <= 2, let caller = CallerTerminal.current { return caller.write(bytes, to: descriptor) }
     var rest = bytes[...]
     while !rest.isEmpty, isOpen {
       do {

@@ -126,14 +126,14 @@ package final class DetachedProgram: Sendable {
 
   /// - Parameter environment: added to our own.
   package init(
-    _ program: String, _ arguments: [String], environment: [String: String]
+    _ program: String, _ arguments: [String], environment: [String: String], input: Int32? = nil
   ) throws(Program.Failure) {
     guard let errors = Program.unnamedFile([]) else { throw .reason(systemMessage()) }
     self.errors = errors
     let nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC)
     defer { close(nowhere) }
     let spawned = ChildProcess.spawn(
-      program, arguments, input: nil, output: nowhere, errors: errors, environment: environment)
+      program, arguments, input: input, output: nowhere, errors: errors, environment: environment)
     let child: ChildProcess
     switch spawned {
     case .success(let process): child = process

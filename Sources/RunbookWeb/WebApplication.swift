@@ -47,6 +47,7 @@ package struct WebApplication: Sendable {
     ScheduleRoutes(runs: runs, launcher: launcher).register(on: guests, api: api)
     StartAPI(runs: runs, launcher: launcher).register(on: api)
     AlertAPI(runs: runs, starter: AlertStarter(launcher, store: store)).register(on: api)
+    CommandAPI(commands: RemoteCommands(launcher), authenticator: authenticator).register(on: api)
     RunAPI(runs: runs, location: location).register(on: api, run: apiRun)
     DecisionAPI(runs: runs, control: control).register(on: apiRun)
     NoteRoutes(runs: runs).register(on: run, api: apiRun)

@@ -18,8 +18,8 @@ struct Reprise: ParsableCommand {
       reprise history            show what happened
 
       Exit codes: 0 success, 1 run failed, 64 usage error, 65 invalid runbook,
-      69 host unreachable, 73 state unusable, 75 stopped early, 76 run or lock in use.
-      After 69 or 75, continue with `reprise resume`.
+      69 host unreachable, 73 state unusable, 75 stopped early, 76 run or lock in use,
+      77 not allowed by the server. After 69 or 75, continue with `reprise resume`.
       """,
     subcommands: groups.flatMap(\.commands))
 
@@ -50,8 +50,8 @@ struct Reprise: ParsableCommand {
     (
       "Work with others",
       [
-        ServeCommand.self, SchedulesCommand.self, InviteCommand.self, StandbyCommand.self, McpCommand.self,
-        AllowCommand.self,
+        ServeCommand.self, LoginCommand.self, SchedulesCommand.self, InviteCommand.self, StandbyCommand.self,
+        McpCommand.self, AllowCommand.self,
       ]
     ),
     (
@@ -87,7 +87,11 @@ enum Main {
     Askpass.serveIfRequested()
     // A closed pipe must be an error from write(2), not a signal that would kill the engine.
     signal(SIGPIPE, SIG_IGN)
+    CommandKeeper.keepIfRequested()
+    if let caller = Caller.current { await serve(caller) }
     let words = CommandLine.arguments.dropFirst()
+    // The overview is of this machine's runs.
+    if words.isEmpty, Terminal.environment(ServerAddress.variable) != nil { tellHelp(.usage) }
     // Skip the parser when there is nothing to parse: it takes a third of the time needed to print help.
     if words.isEmpty {
       do { try ServiceConfiguration.load(for: nil) } catch { refuse(error) }
@@ -117,6 +121,18 @@ enum Main {
       let reason = Reprise.message(for: error)
       if let meant = OtherToolHints.meaning(of: Array(words), refused: reason) { refuse(meant) }
       Reprise.exit(withError: error)
+    }
+  }
+
+  @MainActor private static func serve(_ caller: Caller) async -> Never {
+    CallerTerminal.connect(caller.request.terminal)
+    do {
+      leave(await status(of: try RemoteCommandLine.received(from: caller)))
+    } catch let error as CommandError {
+      refuse(error)
+    } catch {
+      Output.error.write(Reprise.fullMessage(for: error) + "\n")
+      leave(.usage)
     }
   }
 
@@ -154,7 +170,8 @@ enum Main {
       ENVIRONMENT:
         REPRISE_STATE           The default for --state.
         REPRISE_CONFIG          The default for --config.
-        REPRISE_TOKEN           An invitation's link, to answer under that name.
+        REPRISE_SERVER          The default for --server.
+        REPRISE_TOKEN           An invitation's link, to act under that name.
         REPRISE_SUDO_PASSWORD   Answers the prompt of --ask-sudo-password.
         REPRISE_SECRET_SECONDS  The time limit of a secret's command; default 60.
         REPRISE_LOGINS          The most SSH logins at a time; default 128.
@@ -201,6 +218,7 @@ enum Main {
   @MainActor private static func status(of command: any Command) async -> ExitStatus {
     _ = HandedSecrets.received
     do {
+      if let server = try RemoteCommandLine.server(for: command) { _exit(try RemoteCommandLine.send(command, to: server)) }
       try ServiceConfiguration.load(for: command)
       await Person.identify(in: command.common.location)
       let status = try await command.execute()
@@ -209,7 +227,7 @@ enum Main {
       }
       return status
     } catch {
-      let error = CommandError(error)
+      let error = CommandError(error).forCaller
       let text = ErrorText(commands: command.common.commands, style: command.common.errorStyle)
       Output.error.write(text.text(error))
       return ExitStatus(error)

@@ -281,6 +281,8 @@ enum EventSamples {
         adoption: Adoption(
           plan: sampleSource("7f3c").plan, binding: sampleSource("7f3c").binding, sources: [:], by: "root"),
         by: "root")),
+    .ownerLeft(.deferred(until: Timestamp(milliseconds: 1_800_000_000_000))),
+    .annotated(Annotation(.answeredAhead(local, isApproved: true, comment: "CHG-1"), by: "bob", at: Timestamp(milliseconds: 4))),
     .rewindEnded, .ownerLeft(.rewound), .wentBack(repeating: ["room"]), .resultsKept(from: [instance], files: ["/srv/payload"]), .taskReinstated(task),
     .checksRetried(task, by: "root"),
     .taskLifted(TaskID("drain", on: .delegated("web-1", to: "lb-2"), batch: [1])),

@@ -145,6 +145,80 @@ paths:
         "204": {description: No alert is firing}
         4XX: *error
         5XX: *error
+  /commands:
+    post:
+      operationId: startCommand
+      summary: What `reprise --server` sends; the server runs that command line with the caller's rights
+      description: |
+        The same `id` again follows the command, and starts no other. A command that the caller may not run
+        gets 200 too, and ends with its message and exit status. Other fields are ignored.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [id, command, arguments]
+              properties:
+                id: {$ref: "#/components/schemas/CommandID"}
+                command: {$ref: "#/components/schemas/Argument"}
+                arguments: {type: array, items: {$ref: "#/components/schemas/Argument"}}
+                files: {type: object, nullable: true, additionalProperties: {type: string}, description: "The texts of the arguments `@FILE`, by path"}
+                serverOption: {type: string, nullable: true, description: "The `--server` of suggested commands"}
+                sudoPassword: {type: string, nullable: true, description: "For `--ask-sudo-password`"}
+                zone: {type: string, nullable: true, example: Europe/Paris}
+                offset: {type: integer, nullable: true, minimum: -2147483648, maximum: 2147483647, description: "Seconds ahead of UTC, if the zone is unknown"}
+                terminal:
+                  type: object
+                  nullable: true
+                  required: [terminals, width, height, variables]
+                  properties:
+                    terminals:
+                      type: array
+                      description: Those of the descriptors 0, 1 and 2 that are a terminal
+                      items: {type: integer, minimum: -2147483648, maximum: 2147483647}
+                    width: &cells {type: integer, minimum: 0, maximum: 65535}
+                    height: *cells
+                    variables: {type: object, additionalProperties: {type: string}, description: "`TERM`, `NO_COLOR` and the locale"}
+      responses: &frames
+        "200": {$ref: "#/components/responses/Frames"}
+        4XX: *error
+        5XX: *error
+  /commands/{command}:
+    parameters: &command
+      - {name: command, in: path, required: true, description: Its `id`, schema: {type: string}}
+    get:
+      operationId: followCommand
+      summary: More output of one of the caller's commands
+      parameters:
+        - name: from
+          in: query
+          description: The bytes of the whole frames received so far, without heartbeats. What comes before is forgotten.
+          schema: {type: integer, minimum: 0, maximum: 9007199254740991, default: 0}
+      responses: *frames
+  /commands/{command}/input:
+    parameters: *command
+    post:
+      operationId: sendInput
+      summary: A typed line, Ctrl-D, Ctrl-C, a new size of the terminal, or that the caller needs no more output
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [kind, number]
+              properties:
+                kind: {type: string, enum: [line, end, interrupt, resize, leave]}
+                number: {type: integer, description: It counts from 1. One that is not above the last is ignored.}
+                prompts: {type: integer, nullable: true, description: How many prompt frames the caller had got. A line for an earlier one is ignored.}
+                text: {type: string, nullable: true}
+                width: &newCells {type: integer, nullable: true, minimum: 0, maximum: 65535}
+                height: *newCells
+      responses:
+        "204": {description: The command has it}
+        4XX: *error
+        5XX: *error
   /schedules:
     get:
       operationId: listSchedules
@@ -597,6 +671,10 @@ components:
               secrets: {$ref: "#/components/schemas/Secrets"}
               digest: {$ref: "#/components/schemas/Digest"}
               reason: {type: string, maxLength: 1000, description: Why the run is started}
+              at:
+                type: string
+                description: Start it later, at a time with its offset, or in the environment's next `window`
+                anyOf: [{enum: [window]}, {format: date-time}]
     Seen:
       required: true
       content:
@@ -651,6 +729,14 @@ components:
               digest: {$ref: "#/components/schemas/Digest"}
               warning: {type: string, description: What the runbook's last run has left half done}
               next: {$ref: "#/components/schemas/Next"}
+    Frames:
+      description: |
+        Frames of one byte for the kind, two for the length (high byte first), and that many bytes. The kinds are
+        0 heartbeat, 1 standard output, 2 standard error, 3 prompt, 4 hide typing, 5 show typing and 6 exit status.
+        The response may end anywhere, and does after a minute: ask for the rest until you have the exit status.
+      content:
+        application/octet-stream:
+          schema: {type: string, format: binary}
     Error:
       description: |
         400 `invalidRequest`, `invalidFilter`; 401 `unauthorized`; 403 `forbidden`, `notApprover`; 404 `notFound`;
@@ -665,6 +751,8 @@ components:
               error: {type: string}
               message: {type: string}
   schemas:
+    CommandID: {type: string, pattern: "^[0-9A-Za-z-]{16,64}$", description: A random word}
+    Argument: {type: string, pattern: "^[^\\x00]*$"}
     Next: {type: string, description: Pass it as `after`. The last page has none.}
     Limit: {type: string, minLength: 1, description: "Hosts, groups or patterns, separated by commas"}
     Steps: {type: array, minItems: 1, items: {type: string}, description: Names or paths of steps and phases}
@@ -749,6 +837,7 @@ components:
           type: string
           enum: [running, interrupted, stopped, succeeded, failed, cancelled, rolledBack, rollbackFailed, closed, refused, missed]
         reason: {type: string}
+        startsAt: {type: string, format: date-time, description: "For a run that is queued with `at`"}
         started: {type: string, format: date-time}
         last: {type: string, format: date-time}
         by: {type: string}
@@ -785,6 +874,7 @@ components:
                   text: {type: string}
             questions:
               type: array
+              description: For a run with `startsAt`, those that can be answered beforehand
               items:
                 type: object
                 required: [task, text, type, mayAnswer]

@@ -105,9 +105,17 @@ package struct Admission: Sendable {
     own == nil && overlaps.isEmpty && unknown.isEmpty ? nil : configuration?.path
   }
 
-  /// Nil if work may start now.
-  package func blackout(overriding overrides: Set<Safeguard> = []) -> Blackout? {
-    let now = SystemClock.wall
+  /// The first time, within a year, at which work may start.
+  package func nextOpening(overriding overrides: Set<Safeguard>) -> Timestamp? {
+    let now: Timestamp = SystemClock.wall
+    let minute: Timestamp = now + -(now.milliseconds % 60_000)
+    return (0...366 * 1440).lazy.map { max(now, minute + $0 * 60_000) }.first {
+      blackout(at: $0, overriding: overrides) == nil
+    }
+  }
+
+  /// Nil if work may start at that time.
+  package func blackout(at now: Timestamp = SystemClock.wall, overriding overrides: Set<Safeguard> = []) -> Blackout? {
     var all: [Blackout] = [own?.blackout(at: now, overriding: overrides)].compactMap(\.self)
     let reached: [(Environment, String)] = overlaps.map { ($0, Self.words($1, of: $0)) }
     let possible: [(Environment, String)] = unknown.map {

@@ -11,6 +11,12 @@ extension RunSession {
   /// - Returns: false if the operator did not agree.
   /// - Throws: `blackout` while an environment is closed.
   @MainActor package mutating func admit(agrees: ([LaterRun]) -> Bool) async throws -> Bool {
+    if let due = before.deferral.until, SystemClock.wall > due + 1000 * Limits.latenessSeconds {
+      let reason: String = "it could not start at \(ClockText.zoned.dateAndMinute(due))"
+      await leave(.blackout(Blackout(safeguards: [], reason: reason)))
+      await journal.release()
+      return false
+    }
     let waived: Set<Safeguard> = isHandover ? Set(Safeguard.calendar) : []
     let obstacle: Obstacle?
     do {
@@ -26,6 +32,10 @@ extension RunSession {
     guard let obstacle else {
       if let passed = await overriddenRuns().unlessEmpty { _ = agrees(passed) }
       return true
+    }
+    if case .laterRuns(let later) = obstacle, !Caller.has(.force, on: opening.state) {
+      await journal.release()
+      throw CommandError.lacksForce(despite: later)
     }
     if case .laterRuns(let later) = obstacle, agrees(later), let time = opening.facts.last?.time {
       opening.record(

@@ -3,7 +3,7 @@ import RunbookCore
 /// What guests can start, and where.
 package struct Offering: Sendable {
   /// Those of `serve --offer`.
-  private let patterns: [RunbookPattern]
+  let patterns: [RunbookPattern]
 
   package init(_ patterns: [RunbookPattern]) { self.patterns = patterns }
 

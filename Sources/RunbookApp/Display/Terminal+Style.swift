@@ -12,7 +12,7 @@ extension Terminal {
     switch color {
     case .always: isColored = true
     case .never: isColored = false
-    case .auto: isColored = environment("NO_COLOR") == nil && isCapable(output)
+    case .auto: isColored = setting("NO_COLOR") == nil && isCapable(output)
     }
     var style: Style = Style(isUnicode: isUnicode, isColored: isColored)
     if isCapable(output) { style.columns = size(output).width }
@@ -21,7 +21,7 @@ extension Terminal {
 
   /// Whether the locale's characters are UTF-8, by the first of its variables that is set.
   private static var isUnicode: Bool {
-    let name = environment("LC_ALL") ?? environment("LC_CTYPE") ?? environment("LANG") ?? ""
+    let name = setting("LC_ALL") ?? setting("LC_CTYPE") ?? setting("LANG") ?? ""
     let lowered = name.lowercased()
     return lowered.contains("utf-8") || lowered.contains("utf8")
   }

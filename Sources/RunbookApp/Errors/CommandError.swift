@@ -26,6 +26,10 @@ package enum CommandError: Error {
   case rolledBack(run: String, again: String)
   /// Standard output or a requested file can't be written. A closed pipe does not count.
   case output(reason: String)
+  /// The server does not know the caller, or they lack a role.
+  case forbidden(String, help: String)
+  /// The server can't be reached, or has not answered as `reprise serve` does.
+  case server(String, help: String, mayHaveStarted: Bool)
 
   /// Wraps an error that a command threw: its own, or the store's.
   package init(_ error: any Error) {

@@ -17,7 +17,7 @@ package struct ErrorText {
     switch error {
     case .mistakes(let diagnostics):
       return DiagnosticRenderer.render(diagnostics, color: style.isColored)
-    case .usage(let what, let help): return text(what, help)
+    case .usage(let what, let help), .forbidden(let what, let help), .server(let what, let help, _): return text(what, help)
     case .usageWithWays(let what, let help, let ways):
       return text(what, help) + ways.flatMap { Line($0.lead + ":  ").ending(with: $0.command) }.rendered(style)
     case .blackout(let blackout):

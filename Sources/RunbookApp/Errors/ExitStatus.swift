@@ -18,6 +18,8 @@ package enum ExitStatus: Int32 {
   case stopped = 75
   /// Another process or run holds the lock, or the environment is closed.
   case locked = 76
+  /// The server does not know the caller, or they lack a role.
+  case forbidden = 77
 
   package init(_ end: DriveEnd) {
     switch end {
@@ -30,7 +32,7 @@ package enum ExitStatus: Int32 {
     case .stopped(.superseded), .stopped(.lockHeld): self = .locked
     case .stopped(.detached), .stopped(.inDoubt), .stopped(.waitingForPerson), .stopped(.denied),
       .stopped(.drifted), .stopped(.queued), .stopped(.lacking),
-      .stopped(.copied), .stopped(.answered), .stopped(.rewound), .stopped(.blackout):
+      .stopped(.copied), .stopped(.answered), .stopped(.rewound), .stopped(.blackout), .stopped(.deferred):
       self = .stopped
     case .journalFailed(let error): self.init(error)
     }
@@ -56,6 +58,8 @@ package enum ExitStatus: Int32 {
     case .journal(let error): self.init(error)
     case .rolledBack, .output: self = .failed
     case .blackout, .collision: self = .locked
+    case .forbidden: self = .forbidden
+    case .server(_, _, let mayHaveStarted): self = mayHaveStarted ? .stopped : .state
     }
   }
 }

@@ -3,14 +3,16 @@ import RunbookSystem
 
 /// One call of curl. Its options go to standard input: they may be secret, and anyone can read a process's arguments.
 struct Curl {
-  private var options: [String] = [
-    "output = /dev/null", "dump-header = -", "connect-timeout = 10", "globoff", "silent",
-  ]
+  static let arguments: [String] = ["--disable", "--config", "-"]
+
+  private var options: [String] = ["dump-header = -", "connect-timeout = 10", "globoff", "silent"]
   private let seconds: Int
 
   /// - Parameter seconds: for the whole exchange.
-  init(url: String, protocols: String, seconds: Int = 10) {
+  /// - Parameter keepsBody: the body follows the headers on standard output.
+  init(url: String, protocols: String, seconds: Int = 10, keepsBody: Bool = false) {
     self.seconds = seconds
+    if !keepsBody { set("output", "/dev/null") }
     set("max-time", String(seconds))
     set("url", url)
     set("proto", "=" + protocols)
@@ -24,14 +26,14 @@ struct Curl {
     options.append("\(option) = \"\(escaped.joined())\"")
   }
 
+  var input: [UInt8] { Array((options.joined(separator: "\n") + "\n").utf8) }
+
   /// Blocks the calling thread.
   ///
   /// - Parameter judge: is given curl's exit status and the server's responses. Nil if these tell nothing.
   func run(_ judge: (Int32, [UInt8]) -> Delivery?) -> Delivery {
-    let input = Array((options.joined(separator: "\n") + "\n").utf8)
     do throws(Program.Failure) {
-      let curl = try Program.run(
-        "curl", ["--disable", "--config", "-"], input: input, seconds: seconds + 5)
+      let curl = try Program.run("curl", Self.arguments, input: input, seconds: seconds + 5)
       return judge(curl.exitStatus, curl.output) ?? .failed(Self.problem(curl.exitStatus))
     } catch {
       switch error {
@@ -42,7 +44,7 @@ struct Curl {
     }
   }
 
-  private static func problem(_ exitStatus: Int32) -> String {
+  static func problem(_ exitStatus: Int32) -> String {
     switch exitStatus {
     case 0: "sent an invalid response"
     case 6: "has a host name that can't be resolved"

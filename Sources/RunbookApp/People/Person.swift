@@ -46,6 +46,9 @@ package struct Person: CustomStringConvertible, Sendable {
   /// Whether `reprise serve` has started this process, for a guest or a schedule.
   package static let isServed: Bool = Terminal.environment(servedVariable) != nil
 
+  /// The page, the API or a schedule has started this process, so nobody reads what it prints.
+  package static var isServedWithoutCaller: Bool { isServed && Caller.current == nil }
+
   /// `reprise standby` started this process: no person is there.
   package static let isStandby = Terminal.environment(Reservation.variable) != nil
 
@@ -75,14 +78,15 @@ package struct Person: CustomStringConvertible, Sendable {
 extension RunState {
   /// Whether the person at the command line may answer what a step asks.
   package func mayAnswerHere(_ step: StepPath) -> Bool {
-    mayAnswer(step, Person.current.signature, isKnown: Person.current.isKnown)
+    Caller.has(.approve, on: self) && mayAnswer(step, Person.current.signature, isKnown: Person.current.isKnown)
   }
 }
 
 extension CommandError {
   /// The error for a person who is not allowed to answer this step.
   package static func mayNotAnswer(_ step: StepPath, _ state: RunState) -> CommandError {
-    .usage(
+    guard Caller.has(.approve, on: state) else { return .lacks(.approve, to: "answering `\(step)`") }
+    return .usage(
       "you can't answer `\(step)` as \(Person.current.signature): "
         + (state.answerersText(step) ?? ""),
       help: Person.current.isKnown

@@ -21,7 +21,7 @@ import RunbookReport
   ) async -> EarlierRuns {
     var result = EarlierRuns()
     func newest(where isWanted: @escaping @Sendable (RunKind) -> Bool) async -> RunSummary? {
-      let query = RunQuery(limit: 2) { $0.identity == identity && $0.hasStarted && isWanted($0) }
+      let query = RunQuery(limit: 2) { $0.identity == identity && $0.hasStarted && Caller.sees($0) && isWanted($0) }
       return try? await store.runs(query).first { $0.id != run }
     }
     let latest = await newest { _ in true }
@@ -36,7 +36,7 @@ import RunbookReport
     }
     if result.halfDone == nil,
       let held = try? await HalfDoneRun.holding(identity, in: store).first(where: {
-        $0.run.id != run
+        $0.run.id != run && Caller.sees($0.run.kind)
       })
     {
       result.halfDone = (held.run, held.left)

@@ -53,11 +53,14 @@ package struct LaterRun: Sendable {
     own.addPlannedFiles(of: old)
     let consent = old.laterRunsConsent
     let passed: [Timestamp?] = [
-      consent.leftQueueAt, old.plan.yields ? own.first : nil, anew ? nil : consent.toGoOn,
+      old.deferral.until == nil ? consent.leftQueueAt : SystemClock.wall, old.plan.yields ? own.first : nil, anew ? nil : consent.toGoOn,
     ]
     let since = passed.compactMap(\.self).max() ?? started
-    return try await all(meeting: own, of: old, for: .resume, in: store, from: since) { run in
+    // Whoever ran this runbook while the run was waiting for its time has asked for something newer.
+    let asked = consent.wasDeferred ? passed.dropFirst().compactMap(\.self).max() ?? started : since
+    return try await all(meeting: own, of: old, for: .resume, in: store, from: asked) { run in
       if run.isOneOff { return nil }
+      if run.identity == old.identity, !run.kind.isScheduled, run.started > started { return asked }
       // What an older run did before this one's first change is not later work in any sense.
       return run.started > started ? since : own.first.map { max($0, since) }
     }

@@ -136,6 +136,15 @@ import RunbookSystem
     let (person, seen) = try (guest.name, revision(seen))
     let roles: [Role] = answer.resumes == true && answer.isYes ? [.approve, .operate] : [.approve]
     let (run, state) = try await load(id, seen: seen, for: guest, roles: roles)
+    if let step = state.questionsAhead.first(where: { $0.path == answer.task })?.path {
+      guard guest.mayAnswer(step, of: state) else { throw Refusal.notApprover }
+      if answer.isYes, !original { try await refuseEdit(of: state) }
+      guard
+        try await store.answerAhead(
+          step, of: id, isApproved: answer.isYes, comment: answer.comment, by: person)
+      else { throw Refusal.stale }
+      return .recorded
+    }
     guard !run.isOver, let task = state.questions.first(where: { $0.description == answer.task })
     else { throw Refusal.notAsked }
     if state.isTooLate(toAnswer: task, at: SystemClock().now()) { throw Refusal.expired }
@@ -203,7 +212,7 @@ import RunbookSystem
   ) async throws -> InputCorrection {
     let (run, state) = try await load(id, seen: nil, for: guest, roles: InputCorrection.roles)
     guard InputCorrection.applies(to: run, state) else { throw Refusal.notAvailable }
-    _ = try launcher.inputs(of: state.identity, for: guest)
+    _ = try launcher.catalog.inputs(of: state.identity, for: guest)
     let files = await RunCorrection.changedFiles(of: state)
     return try await blocking {
       Result {

@@ -65,13 +65,14 @@ import RunbookSystem
     }
   }
 
-  package let runbooks: RunbookDirectory
+  package let catalog: GuestCatalog
+  package var runbooks: RunbookDirectory { catalog.runbooks }
   private let store: any RunStore
   private let location: StateLocation
-  private let hostFlags: [String]
-  private let inventory: String?
-  package let offered: Offering
-  private let previewLog: LogFile
+  let hostFlags: [String]
+  let inventory: String?
+  package var offered: Offering { catalog.offered }
+  let previewLog: LogFile
   /// Resolved at the start: an upgrade replaces the file, and /proc then knows no path for it.
   private let executable: String = RunLauncher.ownPath
   /// Processes that have not taken up their run yet, by their arguments. A second click joins the first.
@@ -86,45 +87,14 @@ import RunbookSystem
     store: any RunStore, location: StateLocation, runbooks: RunbookDirectory, hostFlags: [String],
     inventory: String? = nil, offered: [RunbookPattern] = []
   ) {
-    self.offered = Offering(offered)
+    catalog = GuestCatalog(runbooks: runbooks, offered: Offering(offered))
     previewLog =
       location.isDatabase
       ? .standardError : LogFile(path: Path.join(location.state, "previews.log"))
     self.store = store
     self.location = location
-    self.runbooks = runbooks
     self.hostFlags = hostFlags
     self.inventory = inventory
-  }
-
-  package func names(for guest: Invitations.Guest, role: Role) -> [String] {
-    runbooks.startableNames.filter { !identities(of: $0, for: guest, role: role).isEmpty }
-  }
-
-  package func identities(of name: String, for guest: Invitations.Guest, role: Role)
-    -> [RunIdentity]
-  {
-    offered.identities(of: name).filter { guest.rights.has(role, for: $0) }
-  }
-
-  /// Compiles a runbook that the guest may start. Accepts only a name, never a path.
-  package func inputs(of identity: RunIdentity, for guest: Invitations.Guest) throws -> GuestInputs
-  {
-    let (name, names) = (identity.name, names(for: guest, role: .view))
-    guard names.contains(name) else {
-      throw CommandError.noSuchRunbook(name, directory: runbooks.path, known: names)
-    }
-    let visible = identities(of: name, for: guest, role: .view)
-    guard visible.contains(identity) else {
-      let choices = visible.map { $0.environment ?? "none" }.joined(separator: ", ")
-      throw Refusal(
-        kind: .invalid, reason: "The environment for \(name) must be one of these: \(choices).")
-    }
-    guard guest.rights.has(.start, for: identity) else {
-      throw Refusal(kind: .forbidden, reason: Role.start.lack)
-    }
-    return try GuestInputs(
-      RunbookDirectory.load(name, in: runbooks.path).plan, identity, for: guest)
   }
 
   package func request(
@@ -133,7 +103,7 @@ import RunbookSystem
     overriding overrides: [Safeguard] = [],
     by guest: Invitations.Guest
   ) throws -> Request {
-    let inputs = try inputs(of: identity, for: guest)
+    let inputs = try catalog.inputs(of: identity, for: guest)
     guard overrides.isEmpty || guest.rights.has(.force, for: identity) else {
       throw Refusal(kind: .forbidden, reason: Role.force.lack)
     }
@@ -147,7 +117,7 @@ import RunbookSystem
     for schedule: Schedule, secrets: [String: String], overriding further: [Safeguard],
     by guest: Invitations.Guest
   ) throws -> Request {
-    let inputs = try inputs(of: schedule.identity, for: guest)
+    let inputs = try catalog.inputs(of: schedule.identity, for: guest)
     guard guest.roles(on: schedule).contains(.start) else {
       throw Refusal(kind: .forbidden, reason: Role.start.lack)
     }
@@ -265,15 +235,17 @@ import RunbookSystem
   /// Starts a run, unless this person's key already has.
   ///
   /// - Parameter previewed: the only runbook, inputs and hosts that may start; nil accepts any.
+  /// - Parameter time: a `StartTime`.
   package func start(
-    _ request: Request, previewed: PreviewDigest?, reason: String? = nil, as person: String,
-    idempotencyKey: [String]
+    _ request: Request, previewed: PreviewDigest?, reason: String? = nil, at time: String? = nil,
+    as person: String, idempotencyKey: [String]
   ) async throws -> (run: String, isNew: Bool) {
     let remark: Remark? = reason.flatMap(Remark.init)
     if remark == nil, reason?.allSatisfy(\.isWhitespace) == false {
       throw Refusal(kind: .invalid, reason: "A reason must have \(Remark.rule).")
     }
-    let key = StartKey(key: [person] + idempotencyKey, request: request.words)
+    let later: [String] = time.map { ["--at=" + $0] } ?? []
+    let key = StartKey(key: [person] + idempotencyKey, request: request.words + later)
     func started() async throws -> String? {
       guard let run = try await key.run(in: store) else { return nil }
       if run.isSame { return run.id }
@@ -283,7 +255,7 @@ import RunbookSystem
     if let run = try await started() { return (run, false) }
     let blackout = await request.start.blackout(
       in: runbooks.path, inventory: inventory, overriding: request.overrides, store)
-    if let blackout {
+    if let blackout, time == nil {
       throw RunControl.Refusal.blackout(blackout)
     }
     // With a shared database, leave the run to a standby. A typed secret could reach that only by being stored.
@@ -292,7 +264,7 @@ import RunbookSystem
     let why: [String] = remark.map { ["--reason=" + $0.text] } ?? []
     let command =
       ["run", mode, "--start-key", key.description] + arguments(request)
-      + (previewed.map { ["--previewed=\($0)"] } ?? []) + why
+      + (previewed.map { ["--previewed=\($0)"] } ?? []) + why + later
     return try await launch(
       command, as: person, for: request.guest, secrets: request.secrets, misuse: request.misuse
     ) {
@@ -353,7 +325,7 @@ import RunbookSystem
   }
 
   /// Not arguments, which every user of the machine can read.
-  private func variables(for person: String, _ secrets: HandedSecrets) -> [String: String] {
+  func variables(for person: String, _ secrets: HandedSecrets) -> [String: String] {
     secrets.variables.merging([
       StateLocation.stateVariable: location.state, Person.servedVariable: person,
       "LC_ALL": "C.UTF-8",
@@ -397,10 +369,11 @@ import RunbookSystem
       reason: "The process is still starting. Look at the list of runs before you try again.")
   }
 
-  private func spawn(_ arguments: [String], environment: [String: String]) throws -> DetachedProgram
+  func spawn(_ arguments: [String], environment: [String: String], input: Int32? = nil) throws
+    -> DetachedProgram
   {
     do {
-      return try DetachedProgram(executable, arguments, environment: environment)
+      return try DetachedProgram(executable, arguments, environment: environment, input: input)
     } catch {
       throw CommandError.usage(
         "cannot start \(executable): \(error)", help: "restart `reprise serve`")

@@ -32,13 +32,14 @@ package struct RunSession {
   ///   - connection: the command-line options that later owners need to reach the hosts.
   ///   - place: the place that a standby must serve to take this run.
   ///   - isQueued: whether the run is left to a standby.
+  ///   - due: when a queued run is to start, if not at once.
   ///   - listedName: the runbook's name in `reprise list`.
   ///   - key: only one run can start with this key.
   ///   - previewed: the checksums of the local files that its preview has shown.
   package static func begin(
     _ store: any RunStore, plan: Plan, sources: [String: String], binding: Binding,
     inventory: String? = nil, limit: [String] = [], connection: [String] = [],
-    place: String? = nil, isQueued: Bool = false, listedName: String? = nil, key: StartKey? = nil,
+    place: String? = nil, isQueued: Bool = false, due: Timestamp? = nil, listedName: String? = nil, key: StartKey? = nil,
     overrides: Set<Safeguard> = [], previewed: [String: String] = [:], environment: Environment? = nil,
     admission: Admission? = nil, provenance: Provenance? = nil, reason: Remark? = nil, options: DriveOptions
   ) async throws(JournalError) -> RunSession {
@@ -55,7 +56,7 @@ package struct RunSession {
     (description.provenance, description.tag) = (provenance, RunID.newTag())
     description.reason = reason?.text
     var opening = RunOpening(
-      beginning: description, plan: plan, binding: binding, isQueued: isQueued,
+      beginning: description, plan: plan, binding: binding, isQueued: isQueued, due: due,
       overrides: overrides, previewed: previewed, by: opener(1, after: nil))
     try await opening.lockFurther(admission, in: store)
     let journal = try await store.createRun(
@@ -293,6 +294,7 @@ package struct RunSession {
     journal.tell { observe(.notice($0)) }
     let guarded = await PlaceGuard(PlaceFinder(transport), for: opening.state, hosts)
     var options = options
+    if !Caller.has(.approve, on: opening.state) { (options.confirmsAll, options.answers) = (nil, []) }
     options.blackout = { [store] state, hasWaited in
       if hasWaited, let blackout = await Obstacle.afterAnswer(in: state, store) { return blackout }
       return await CollisionCheck(store: store, access: hosts).blackout(of: state)

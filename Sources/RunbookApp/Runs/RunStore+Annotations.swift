@@ -12,6 +12,16 @@ extension RunStore {
     return true
   }
 
+  /// Answers one of a deferred run's `questionsAhead`. False if the run has started or ended meanwhile.
+  @MainActor package func answerAhead(
+    _ step: StepPath, of run: String, isApproved: Bool, comment: String?, by person: String
+  ) async throws(JournalError) -> Bool {
+    try await record(
+      .answeredAhead(TaskID(step), isApproved: isApproved, comment: comment), in: run, by: person)
+    let answer: AnswerAhead? = try await state(of: run).answerAhead(to: step)
+    return answer?.by == person && answer?.isApproved == isApproved
+  }
+
   /// Journals an annotation, through the run's owner if it has one. After an error it is not recorded, now or later.
   @MainActor package func record(_ subject: Annotation.Subject, in run: String, by person: String)
     async throws(JournalError)

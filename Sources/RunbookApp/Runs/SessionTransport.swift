@@ -23,7 +23,8 @@ package struct SessionTransport: Transport {
   ) {
     if hosts.verbose { VerboseLog.start() }
     var ssh = hosts.ssh
-    if HiddenInput.isAvailable {
+    // A guest must not accept a host key for the server, or try the passphrases of its keys.
+    if HiddenInput.isAvailable, !Person.isServed {
       ssh.prompter = LoginPrompter(askpass: Path.absolute("/proc/self/exe")) {
         HiddenInput.line(after: $0, isCancelled: $1)
       }

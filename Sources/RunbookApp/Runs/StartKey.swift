@@ -12,7 +12,7 @@ package struct StartKey: Hashable, Sendable, CustomStringConvertible {
   private let request: String
 
   /// - Parameter key: the parts of the key, including whose it is.
-  init(key: [String], request: [String]) {
+  package init(key: [String], request: [String]) {
     func digest(_ words: [String]) -> String {
       let text = words.map { "\($0.utf8.count):\($0)" }.joined()
       return SHA256.hash(Array(text.utf8)).prefix(16).hexadecimal
@@ -33,7 +33,7 @@ package struct StartKey: Hashable, Sendable, CustomStringConvertible {
   package var description: String { key + "-" + request }
 
   /// The run that this key has started, and whether it was for the same request.
-  func run(in store: any RunStore) async throws(JournalError) -> (id: String, isSame: Bool)? {
+  package func run(in store: any RunStore) async throws(JournalError) -> (id: String, isSame: Bool)? {
     guard case .started(let id, let stored) = try await lookUp(in: store) else { return nil }
     return (id, stored == description)
   }

@@ -35,9 +35,10 @@ package struct StateLocation: Sendable {
   package var commands: Commands {
     Commands(
       stateFlags: stateFlags, runbooks: DefaultPlaces.wholeRunbooks,
-      offersShell: !Person.current.isKnown)
+      offersShell: !Person.current.isKnown, isRemote: Caller.current != nil)
   }
   package var stateFlags: [String] {
+    if let caller = Caller.current { return caller.request.serverOption.map { ["--server", $0] } ?? [] }
     let file: String? = ServiceConfiguration.current.flatMap {
       $0.source == .option ? $0.content.path : nil
     }

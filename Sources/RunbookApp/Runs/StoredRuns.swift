@@ -80,7 +80,7 @@ extension RunSummary {
   /// Whether a process drives the run or a standby soon may. Noticing a lost machine takes a while.
   package var mayGoOnByItself: Bool {
     switch state {
-    case .stopped(.queued): true
+    case .stopped(.queued), .stopped(.deferred): true
     case .interrupted: owner?.machine != nil || SystemClock().now() < lastEvent + 60_000
     default: owner != nil
     }

@@ -50,8 +50,8 @@ package struct SecretReading: SecretReader {
     case .prompt:
       guard let value = prompted[secret.id] ?? HandedSecrets.received.value(of: secret) else {
         throw SecretProblem(
-          name: secret.name, reason: Person.isServed || Person.isStandby ? "it was not entered" : "there is no terminal to prompt for it",
-          remedy: Person.isServed
+          name: secret.name, reason: Person.isServedWithoutCaller || Person.isStandby ? "it was not entered" : "there is no terminal to prompt for it",
+          remedy: Person.isServedWithoutCaller
             ? "enter it in the form; it is never stored" : "run reprise in a terminal, or declare the secret with from env or from file")
       }
       return value

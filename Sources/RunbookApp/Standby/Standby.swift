@@ -86,7 +86,7 @@ import Synchronization
     }
   }
 
-  /// For `reprise serve`: continues only the runs whose question has been answered. Their processes outlive this one.
+  /// For `reprise serve`: continues only the runs whose question has been answered, or whose time has come. Their processes outlive this one.
   package func continueAnswered() {
     isOnlyForAnswered = true
     Task {
@@ -152,6 +152,7 @@ import Synchronization
     switch run.state {
     case .stopped(.answered):
       guard (run.lastEvent + Self.courtesy...run.lastEvent + Self.memory).contains(SystemClock.wall) else { return false }
+    case .stopped(.deferred(let due)): if SystemClock.wall < due { return false }
     case _ where isOnlyForAnswered: return false
     case .interrupted: if clock.now() > run.lastEvent + Self.memory { return false }
     case .stopped(.queued): break

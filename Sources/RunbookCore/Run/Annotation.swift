@@ -10,6 +10,8 @@ package struct Annotation: Codable, Hashable, Sendable {
     case shellOpened(TaskID, command: String?, check: String?)
     /// It repeats the command, since several shells may be open. The status is nil if it is not known.
     case shellClosed(TaskID, command: String?, status: Int?)
+    /// What a deferred run is to be told when it reaches this `confirm`.
+    case answeredAhead(TaskID, isApproved: Bool, comment: String?)
   }
 
   package let subject: Subject
@@ -27,7 +29,7 @@ package struct Annotation: Codable, Hashable, Sendable {
   package var task: TaskID? {
     switch subject {
     case .note: nil
-    case .shellOpened(let id, _, _), .shellClosed(let id, _, _): id
+    case .shellOpened(let id, _, _), .shellClosed(let id, _, _), .answeredAhead(let id, _, _): id
     }
   }
 }

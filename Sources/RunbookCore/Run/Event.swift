@@ -289,6 +289,8 @@ package enum StopReason: Codable, Hashable, Sendable {
   case rewound
   /// It would have continued outside its environment's windows, or during a freeze.
   indirect case blackout(Blackout)
+  /// `run --at`: the run has not begun. `serve` or `standby` starts it at that time.
+  case deferred(until: Timestamp)
 }
 
 /// Why bytes that an action printed are not in the journal. The raw values are stored in the journal.

@@ -16,7 +16,7 @@ extension StopReason {
     case .inDoubt, .denied, .drifted, .hostUnreachable: true
     case .detached, .waitingForPerson, .stateUnusable, .lockHeld, .superseded, .queued, .lacking,
       .copied, .answered,
-      .rewound, .blackout:
+      .rewound, .blackout, .deferred:
       false
     }
   }

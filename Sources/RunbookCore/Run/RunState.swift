@@ -37,6 +37,7 @@ package struct RunState: Sendable {
     switch fact.event {
     case .annotated(let annotation):
       if annotation.note != nil { parts.notes.append(annotation) }
+      parts.lifecycle.deferral.apply(fact.event)
       return
     case .runStarted(let description):
       parts.description = description
@@ -650,6 +651,7 @@ extension RunState {
     if case .copied(let place)? = owner.stopReason { place } else { storage.parts.lifecycle.copiedTo }
   }
   package var laterRunsConsent: LaterRunsConsent { storage.parts.lifecycle.laterRunsConsent }
+  package var deferral: Deferral { storage.parts.lifecycle.deferral }
   var allowsShortLists: Bool { storage.parts.lifecycle.allowsShortLists }
   package var isStoppedByOperator: Bool { storage.parts.lifecycle.isStoppedByOperator }
   package var calendarOverrides: Set<Safeguard> { storage.parts.lifecycle.calendarOverrides }

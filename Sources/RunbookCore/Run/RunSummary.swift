@@ -78,7 +78,7 @@ package struct RunSummary: Hashable, Sendable {
   /// Whether `resume` would continue the run.
   package var isResumable: Bool {
     if case .stopped(.copied) = state { return false }
-    return owner == nil && !isOver && !isDeadEnd && !needsNewerVersion
+    return owner == nil && !isOver && !isDeadEnd && !needsNewerVersion && dueAt == nil
   }
 
   /// The outcome is final: the run succeeded, was rolled back completely, or was closed.

@@ -32,17 +32,25 @@ final class OperatorInbox {
     nextPoll = context.clock.now() + 1000
   }
 
-  /// Whether `--yes` or `--answer` answers at least one open question.
+  /// Whether `--yes`, `--answer` or an answer given beforehand settles at least one open question.
   func answersSome(of effects: Set<Effect>) -> Bool {
     effects.contains { effect in
-      if case .ask(let id) = effect { return approver(of: id) != nil || preset(for: id) != nil }
-      return false
+      guard case .ask(let id) = effect else { return false }
+      return approver(of: id) != nil || preset(for: id) != nil
+        || run.state.answerAhead(to: id.step) != nil
     }
   }
 
-  /// Answers the question if `--yes` or `--answer` covers it.
+  /// Answers the question if one of those covers it.
   func answerFromOptions(_ id: TaskID) {
-    if let by = approver(of: id) {
+    if let answer = run.state.answerAhead(to: id.step) {
+      answeredFromOptions.insert(id)
+      context.mailbox.put(
+        .command(
+          answer.isApproved
+            ? .confirm(id, by: answer.by, comment: answer.comment)
+            : .deny(id, by: answer.by, comment: answer.comment)))
+    } else if let by = approver(of: id) {
       answeredFromOptions.insert(id)
       context.mailbox.put(.command(.confirm(id, by: by)))
     }

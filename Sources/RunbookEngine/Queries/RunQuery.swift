@@ -103,10 +103,13 @@ extension RunStore {
   }
 
   /// The run that was worked on last. On a tie, the newer run wins.
-  func lastActive() async throws(JournalError) -> RunSummary? {
-    let times = try await census().filter(\.key.hasStarted).map(\.value.lastEvent)
+  func lastActive(among isVisible: @escaping @Sendable (RunKind) -> Bool)
+    async throws(JournalError) -> RunSummary?
+  {
+    @Sendable func counts(_ kind: RunKind) -> Bool { kind.hasStarted && isVisible(kind) }
+    let times = try await census().filter { counts($0.key) }.map(\.value.lastEvent)
     guard let time = times.max() else { return nil }
-    return try await runs(RunQuery(activeSince: time, where: \.hasStarted)).max {
+    return try await runs(RunQuery(activeSince: time, where: counts)).max {
       $0.lastEvent < $1.lastEvent
     }
   }

@@ -212,6 +212,7 @@ package struct ReportWords: Sendable {
     case .lockHeld(_, let holder): holder
     case .superseded: self("another process took over", "un autre processus a pris le relais")
     case .queued: self("waiting for a standby", "attend une machine de secours")
+    case .deferred(let until): self("queued for ", "prévue pour le ") + ClockText.utc.dateAndMinute(until) + " UTC"
     case .copied(let place): self("continues in \(place)", "continue dans \(place)")
     case .lacking(let what): self("its standby lacks: ", "il manque à la machine : ") + what
     }

@@ -261,7 +261,7 @@ package struct ClosingText {
 
   private func lines(stopped reason: StopReason) -> [Line] {
     switch reason {
-    case .superseded, .queued, .copied: ending(reason)
+    case .superseded, .queued, .copied, .deferred: ending(reason)
     default: leftBehind.lines + ending(reason)
     }
   }
@@ -270,8 +270,9 @@ package struct ClosingText {
     switch reason {
     case .answered: return owed + last("stopped", ", and has its answer. To continue now:  ")
     case .rewound: return owed + last("has rewound", ". To continue with the edited runbook:  ")
+    case .deferred(let until): return DeferralText(state: state, until: until, clock: clock, commands: commands).lines
     case .blackout(let blackout):
-      let lead = blackout.isAboutOtherRuns ? "To see which" : "To continue when it is open"
+      let lead = blackout.safeguards.isEmpty ? "To start it now" : blackout.isAboutOtherRuns ? "To see which" : "To continue when it is open"
       return owed + alternatives + last("stopped", ": \(blackout.reason). \(lead):  ")
     case .detached where situation.next.main == .resumeOnAllHosts:
       let hosts = Words.list(state.deferredHosts)

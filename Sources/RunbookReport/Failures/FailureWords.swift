@@ -98,6 +98,7 @@ package enum FailureWords {
     case .lockHeld: "lock held"
     case .superseded: "taken over"
     case .queued: "waits for a standby"
+    case .deferred: "queued"
     case .lacking(let what): "its standby lacks " + what
     case .copied(let place): "continues in \(place)"
     }

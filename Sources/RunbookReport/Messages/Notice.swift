@@ -56,7 +56,7 @@ package struct Notices: Sendable {
     guard var since = state.lastEventAt else { return nil }
     let what: String
     switch (status, state.questions.first) {
-    case (.ended, _), (.stopped(.copied), _), (.running, nil): return nil
+    case (.ended, _), (.stopped(.copied), _), (.stopped(.deferred), _), (.running, nil): return nil
     case (_, let id?):
       since = all.last { $0.kind == .asks }?.time ?? since
       what = "❓ " + (state.prompt(id) ?? "") + (state.answerTerms(id, nil).map { " (\($0))" } ?? "")
@@ -115,6 +115,9 @@ package struct Notices: Sendable {
       // No notice: the question was already sent, or the run continues in another process.
       case .waitingForPerson, .queued, .answered, .rewound, .superseded: break
       case .detached where onlyAnswered: break
+      case .deferred:
+        let open: [String] = state.questionsAhead.map(\.path)
+        tell(.waits, ReportWords(.en).stop(reason) + (open.isEmpty ? "" : " · to approve beforehand: " + Words.list(open)), fact)
       case .detached, .inDoubt, .denied, .drifted, .hostUnreachable, .stateUnusable, .lockHeld,
         .lacking, .copied, .blackout:
         tell(.stops, ReportWords(.en).status(nil, reason) + pending(RunSituation(asJournaled: state)), fact, trouble: Self.trouble(reason))
@@ -219,7 +222,7 @@ package struct Notices: Sendable {
   private static func trouble(_ reason: StopReason) -> String? {
     switch reason {
     case .inDoubt, .drifted, .hostUnreachable, .stateUnusable, .lockHeld, .lacking: ReportWords(.en).status(nil, reason)
-    case .waitingForPerson, .queued, .answered, .rewound, .superseded, .detached, .denied, .copied, .blackout: nil
+    case .waitingForPerson, .queued, .answered, .rewound, .superseded, .detached, .denied, .copied, .blackout, .deferred: nil
     }
   }
 

@@ -114,7 +114,7 @@ package struct NextCommands: Sendable {
       let holder = refusal.firstMatch(of: #/" is held by run ([0-9a-z\-]{1,64}) of /#)
       (main, alternatives) = (.resume, holder.map { [.unlock(holder: String($0.1))] } ?? [])
     case .denied, .stateUnusable, .lacking: main = .resume
-    case .superseded, .queued: main = .show
+    case .superseded, .queued, .deferred: main = .show
     case .copied(let place): main = .resumeCopy(in: place)
     }
   }

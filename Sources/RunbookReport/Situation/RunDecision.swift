@@ -120,6 +120,7 @@ package enum RunDecision: Hashable, Sendable {
         + choices(among: lost).map(continueWithout)
     }
     if state.copiedTo != nil { return [] }
+    if state.deferral.until != nil { return [.cancel] }
     var decisions: [RunDecision] = []
     let doubts = state.unsettled.map { TaskName($0.description) }
     if !isOver, !state.isDeadEnd {

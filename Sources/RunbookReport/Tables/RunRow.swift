@@ -12,6 +12,7 @@ package struct RunRow: JSONRecord {
   private var machine: String?
   private var isStopped: Bool?
   private var reason: String?
+  private let startsAt: String?
   private let started: String
   private let last: String
   private let by: String
@@ -28,6 +29,7 @@ package struct RunRow: JSONRecord {
     (run, runbook, title) = (summary.id, summary.runbook, summary.title)
     (listedName, environment) = (summary.identity.name, summary.environment)
     state = summary.stateName
+    startsAt = summary.dueAt?.rfc3339
     reason = summary.notStarted?.reason
     if summary.state == .running {
       process = summary.owner?.process ?? 0

@@ -10,7 +10,7 @@ extension RunSummary {
     case _ where notStarted != nil: notStarted?.isPlanned == true ? .leftOut : .failed
     case .running: isWaiting ? .waiting : .running
     case .interrupted, .stopped(.detached), .stopped(.superseded): .unwatched
-    case .stopped(.queued), .stopped(.answered), .stopped(.rewound), .stopped(.lacking), .stopped(.copied): .toCome
+    case .stopped(.queued), .stopped(.answered), .stopped(.rewound), .stopped(.lacking), .stopped(.copied), .stopped(.deferred): .toCome
     case .stopped(.inDoubt): .inDoubt
     case .stopped(.waitingForPerson), .stopped(.blackout): .waiting
     case .stopped(.denied), .stopped(.drifted), .stopped(.hostUnreachable),
@@ -51,9 +51,10 @@ package enum RunsTable {
     for row in rows {
       var state = Line()
       state.append(row.shown.glyph)
-      state.append(" " + row.word)
+      state.append(" " + row.word + (row.dueAt.map { " for " + clock.dateAndMinute($0) } ?? ""))
       let end: Timestamp? =
         switch row.state {
+        case .stopped(.deferred): nil
         case .running: now
         // Nobody knows when its process died.
         case .interrupted: nil

@@ -13,6 +13,10 @@ extension Annotation {
       (words("shell ended with status \(status)", "shell terminé avec le code \(status)"), command)
     case .shellClosed(_, let command, nil):
       (words("shell ended without a status", "shell terminé sans code"), command)
+    case .answeredAhead(_, true, let comment):
+      (words("approved beforehand", "approuvé d'avance"), comment)
+    case .answeredAhead(_, false, let comment):
+      (words("denied beforehand", "refusé d'avance"), comment)
     }
   }
 }

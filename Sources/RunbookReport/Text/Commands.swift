@@ -13,17 +13,20 @@ package struct Commands: Hashable, Sendable {
   private let runbooks: String?
   /// The reader works under their own account. A guest gets no shell on the hosts.
   private let offersShell: Bool
+  /// The reader types the commands on another machine. They know runbooks by name, and none of the server's paths or credentials.
+  private let isRemote: Bool
 
   /// The flags are command-line words, not yet quoted.
   package init(
     stateFlags: [String] = [], hostFlags: [String] = [], runFlags: [String]? = nil,
-    runbooks: String? = nil, offersShell: Bool = false
+    runbooks: String? = nil, offersShell: Bool = false, isRemote: Bool = false
   ) {
+    self.isRemote = isRemote
     self.offersShell = offersShell
     self.runbooks = runbooks
     self.stateFlags = stateFlags.map { " " + Self.quoted($0) }.joined()
-    self.hostFlags = hostFlags.map { " " + Self.quoted($0) }.joined()
-    self.runFlags = (runFlags ?? hostFlags).map { " " + Self.quoted($0) }.joined()
+    self.hostFlags = isRemote ? "" : hostFlags.map { " " + Self.quoted($0) }.joined()
+    self.runFlags = isRemote ? "" : (runFlags ?? hostFlags).map { " " + Self.quoted($0) }.joined()
   }
 
   /// The command for a new run of the same runbook, with the same inputs and options.
@@ -40,9 +43,13 @@ package struct Commands: Hashable, Sendable {
       guard let value = state.binding.inputs[input.name], state.binding.isOwn(input) else {
         continue
       }
-      words += ["--input", input.name + "=" + value.inputText]
+      words += ["--input", input.name + "=" + shown(value, in: state)]
     }
     return line(starting: words, like: state, on: hosts, command: command?.code)
+  }
+
+  private func shown(_ value: Value, in state: RunState) -> String {
+    isRemote ? CredentialMask(state.plan, state.binding)(value.inputText) : value.inputText
   }
 
   /// How `exec` finds this host again. Without an inventory, that takes its user and port.
@@ -60,7 +67,7 @@ package struct Commands: Hashable, Sendable {
     var words = [name.joined(separator: "/") + (own.hasSuffix(".runbook") ? ".runbook" : "")]
     words += state.identity.environment.map { ["--environment", $0] } ?? []
     for input in state.plan.inputs where input.origin.file != state.plan.origin.file && state.binding.isOwn(input) {
-      words += state.binding.inputs[input.name].map { ["--input", input.name + "=" + $0.inputText] } ?? []
+      words += state.binding.inputs[input.name].map { ["--input", input.name + "=" + shown($0, in: state)] } ?? []
     }
     return line(starting: words, like: state, on: nil, command: nil)
   }
@@ -68,17 +75,18 @@ package struct Commands: Hashable, Sendable {
   /// - Parameter command: the code of an `exec`.
   private func line(starting words: [String], like state: RunState, on hosts: [String]?, command: String?) -> String {
     var words = words
-    if let inventory = state.description?.inventory, state.identity.environment == nil { words += ["--inventory", inventory] }
+    if let inventory = state.description?.inventory, state.identity.environment == nil, !isRemote { words += ["--inventory", inventory] }
     let limit = hosts.map { $0.isEmpty ? [] : [$0.joined(separator: ",")] } ?? state.description?.limit ?? []
     if command == nil { words += limit.flatMap { ["--limit", $0] } }
     // If this process got no connection options, use those stored with the run.
-    if runFlags.isEmpty { words += state.description?.connection ?? [] }
+    if runFlags.isEmpty, !isRemote { words += state.description?.connection ?? [] }
     return Self.line(["reprise", command == nil ? "run" : "exec"] + words) + stateFlags + runFlags
       + (command.map { " -- " + Self.quoted($0) } ?? "")
   }
 
   /// The runbook's name if that is enough to find it; otherwise its full path, which works from anywhere.
   private func file(of state: RunState) -> String {
+    if isRemote { return state.identity.name }
     let file = state.plan.origin.file
     guard let directory = state.description?.directory,
       file != "runbooks/\(state.plan.name).runbook" || ![nil, directory].contains(runbooks),

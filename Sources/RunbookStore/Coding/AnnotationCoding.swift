@@ -14,6 +14,9 @@ extension Annotation {
       subject = try .shellOpened(json("task"), command: json("command"), check: json("check"))
     case "shellClosed":
       subject = try .shellClosed(json("task"), command: json("command"), status: json("status"))
+    case "answeredAhead":
+      subject = try .answeredAhead(
+        json("task"), isApproved: json("approved"), comment: json("comment"))
     default: throw .unknown(what: "annotation", name: kind)
     }
     self = try Annotation(subject, by: json("by"), at: Timestamp(milliseconds: json("at")))
@@ -28,6 +31,9 @@ extension JSONWriter {
       fields(("kind", "shellOpened"), ("task", task), ("command", command), ("check", check))
     case .shellClosed(let task, let command, let status):
       fields(("kind", "shellClosed"), ("task", task), ("command", command), ("status", status))
+    case .answeredAhead(let task, let isApproved, let comment):
+      fields(
+        ("kind", "answeredAhead"), ("task", task), ("approved", isApproved), ("comment", comment))
     }
     fields(("by", annotation.by), ("at", annotation.time.milliseconds))
   }

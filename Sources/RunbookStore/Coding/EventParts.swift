@@ -78,6 +78,7 @@ extension StopReason {
     case "lockHeld": self = try .lockHeld(host: json("host"), holder: json("holder"))
     case "superseded": self = .superseded
     case "queued": self = .queued
+    case "deferred": self = try .deferred(until: Timestamp(milliseconds: json("until")))
     case "lacking": self = try .lacking(json("detail"))
     case "copied": self = try .copied(to: json("detail"))
     default: throw .unknown(what: "reason", name: name)
@@ -104,6 +105,7 @@ extension JSONWriter {
       fields(("reason", "lockHeld"), ("host", host), ("holder", holder))
     case .superseded: fields(("reason", "superseded"))
     case .queued: fields(("reason", "queued"))
+    case .deferred(let until): fields(("reason", "deferred"), ("until", until.milliseconds))
     case .lacking(let detail): fields(("reason", "lacking"), ("detail", detail))
     case .copied(let place): fields(("reason", "copied"), ("detail", place))
     }

@@ -136,7 +136,10 @@ struct RunResource: Encodable {
     let deadline: String?
 
     static func all(in state: RunState, for reader: RunPage.Reader) -> [Question] {
-      let (ids, now) = (state.questions, SystemClock().now())
+      let ahead: [TaskID] = state.questionsAhead.map { TaskID($0.path) }.filter {
+        state.answerAhead(to: $0.step) == nil
+      }
+      let (ids, now) = (state.questions + ahead, SystemClock().now())
       let marks = Dictionary(
         uniqueKeysWithValues: Set(ids.map(\.instance)).map { ($0, state.mark(of: $0)) })
       return ids.map { id in

@@ -17,11 +17,11 @@ import RunbookReport
   }
 
   private func list(_ visit: Visit) throws -> Response {
-    try Paging(visit).page(of: launcher.names(for: visit.guest, role: .view)) { name in
+    try Paging(visit).page(of: launcher.catalog.names(for: visit.guest, role: .view)) { name in
       let (directory, file) = try RunbookDirectory.find(name, in: launcher.runbooks.path)
       var listing = RunbookListing(name, file, try directory.compile(file))
       listing.environments =
-        launcher.identities(of: name, for: visit.guest, role: .view).compactMap(\.environment)
+        launcher.catalog.identities(of: name, for: visit.guest, role: .view).compactMap(\.environment)
         .unlessEmpty
       return listing
     }
@@ -56,7 +56,7 @@ import RunbookReport
       visit,
       fields: [
         "runbook", "environment", "inputs", "secrets", "limit", "only", "skip", "startAt",
-        "override", "digest", "reason",
+        "override", "digest", "reason", "at",
       ])
     let digest = try body.string("digest").map { text in
       guard let digest = PreviewDigest(argument: text) else {
@@ -64,8 +64,12 @@ import RunbookReport
       }
       return digest
     }
+    let time: String? = try body.string("at")
+    if let time, StartTime(argument: time)?.isAbsolute != true {
+      throw JSONBody.invalid("`at` must be \"window\", or a time such as 2027-03-01T02:00:00Z.")
+    }
     return try await start(
-      request(body, visit), previewed: digest, reason: body.string("reason"), key: ["api", key],
+      request(body, visit), previewed: digest, reason: body.string("reason"), at: time, key: ["api", key],
       visit)
   }
 
@@ -97,12 +101,12 @@ import RunbookReport
 
   private func start(
     _ request: RunLauncher.Request, previewed: PreviewDigest?, reason: String? = nil,
-    key: [String], _ visit: Visit
+    at time: String? = nil, key: [String], _ visit: Visit
   ) async throws
     -> Response
   {
     let (id, isNew) = try await launcher.start(
-      request, previewed: previewed, reason: reason, as: visit.guest.name, idempotencyKey: key)
+      request, previewed: previewed, reason: reason, at: time, as: visit.guest.name, idempotencyKey: key)
     var run = try await RunResource(id, in: runs, for: visit.guest)
     if isNew { run.warning = await runs.warning(for: request.identity, to: visit.guest, but: id) }
     return try Response.json(run, status: isNew ? .created : .ok)

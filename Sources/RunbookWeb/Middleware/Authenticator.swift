@@ -26,7 +26,7 @@ struct Authenticator: RouterMiddleware {
     guard let caller = try await caller(of: request, from: context.peer) else {
       return try unauthorized(request, context)
     }
-    try (request.changesSomething ? writes : reads).admit(caller.guest.name)
+    try (request.changesSomething && !request.isForCommand ? writes : reads).admit(caller.guest.name)
     var context = context
     (context.guest, context.hasToken) = caller
     if let proxy, context.peer == proxy.address {
@@ -35,6 +35,8 @@ struct Authenticator: RouterMiddleware {
     context.visitor.name.withLock { $0 = caller.guest.name }
     return try await next(request, context)
   }
+
+  func countChange(by guest: Invitations.Guest) throws { try writes.admit(guest.name) }
 
   /// Reads the invitations each time, so that revoking one takes effect at once.
   func caller(

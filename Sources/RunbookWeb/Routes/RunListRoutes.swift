@@ -56,7 +56,7 @@ import RunbookSystem
       runbooks: Set(counts.keys.map(\.identity.name)),
       environments: Set(counts.keys.compactMap(\.identity.environment)),
       people: Set(counts.keys.map(\.operator)),
-      mayStart: !launcher.names(for: visit.guest, role: .start).isEmpty, words: visit.words,
+      mayStart: !launcher.catalog.names(for: visit.guest, role: .start).isEmpty, words: visit.words,
       now: SystemClock().now(), clock: visit.zone.clock)
     return visit.page(page.body, title: visit.words.runs)
   }

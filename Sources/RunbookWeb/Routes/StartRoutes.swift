@@ -21,14 +21,14 @@ import RunbookSystem
 
   private func list(_ visit: Visit) throws -> Response {
     guard visit.guest.rights.has(.start, for: nil) else { throw RunControl.Refusal.lacks(.start) }
-    let all = launcher.names(for: visit.guest, role: .start).map {
+    let all = launcher.catalog.names(for: visit.guest, role: .start).map {
       (name: $0, title: launcher.runbooks.title(of: $0))
     }
     return visit.page(StartPage.list(all, language: visit.language), title: visit.words.runs)
   }
 
   private func open(_ visit: Visit) async throws -> Response {
-    let choices = launcher.identities(of: name(visit), for: visit.guest, role: .start)
+    let choices = launcher.catalog.identities(of: name(visit), for: visit.guest, role: .start)
     if visit.query["environment"] == nil, visit.query["from"] == nil,
       visit.query["schedule"] == nil,
       choices.contains(where: { $0.environment != nil }),
@@ -52,7 +52,7 @@ import RunbookSystem
   /// For "Run again": the fields as the run `from` had them.
   private func earlierValues(_ visit: Visit) async throws -> [String: String] {
     guard let id = visit.query["from"] else { return [:] }
-    _ = try launcher.inputs(of: identity(visit), for: visit.guest)
+    _ = try launcher.catalog.inputs(of: identity(visit), for: visit.guest)
     guard RunID.isValid(id), let description = try await runs.store.description(of: id),
       description.identity == identity(visit),
       try await visit.guest.sees(runs.store.summary(of: id))
@@ -69,7 +69,7 @@ import RunbookSystem
     _ visit: Visit, given: [String: String], preview: RunLauncher.Preview? = nil,
     refusal: String? = nil, needs: [Safeguard] = []
   ) async throws -> Response {
-    let inputs = try launcher.inputs(of: identity(visit), for: visit.guest)
+    let inputs = try launcher.catalog.inputs(of: identity(visit), for: visit.guest)
     let body = StartPage.form(
       identity(visit), inputs, schedule: try schedule(visit), given: given, preview: preview,
       refusal: refusal, needs: needs,
@@ -81,7 +81,7 @@ import RunbookSystem
   }
 
   private func submit(_ visit: Visit) async throws -> Response {
-    let plan = try launcher.inputs(of: identity(visit), for: visit.guest).plan
+    let plan = try launcher.catalog.inputs(of: identity(visit), for: visit.guest).plan
     do {
       let request = try request(visit, plan)
       guard visit.form["do"] == "run" else {

@@ -15,13 +15,6 @@ struct BrowserZone: Hashable, Sendable {
   /// Its times end with their offset, such as `UTC+5:30`.
   var clock: ClockText {
     guard let zone else { return .zoned }
-    var clock = ClockText { zone.offset(at: $0) }
-    clock.zone = { time in
-      let minutes = zone.offset(at: time) / 60_000
-      let (hours, rest) = abs(minutes).quotientAndRemainder(dividingBy: 60)
-      return minutes == 0
-        ? "UTC" : "UTC\(minutes < 0 ? "-" : "+")\(hours)" + (rest == 0 ? "" : ":\(rest)")
-    }
-    return clock
+    return ClockText { zone.offset(at: $0) }.withOffset
   }
 }

@@ -72,7 +72,7 @@ struct ChosenRunbook: ParsableArguments {
         "with this limit, `\(skipped.change)` would run without " + Words.list(skipped.steps.map { "`\($0)`" }, most: 12)
           + (LimitText.omittedGuards(state).map { ", and " + $0 } ?? ""),
         help: "include a host of that step. To do without it" + way(past: .skippedGuard),
-        ways: Person.isServed ? [] : LimitRefusal(state: state, steps: skipped.steps, limit: try limit.words, typed: typed).ways)
+        ways: keepApprovals || Person.isServedWithoutCaller ? [] : LimitRefusal(state: state, steps: skipped.steps, limit: try limit.words, typed: typed).ways)
     }
     if !overrides.contains(.skippedGuard), let lack = LimitText.omittedGuards(state) {
       throw .usage(lack, help: "select the guard too. To do without it" + way(past: .skippedGuard))

@@ -21,6 +21,9 @@ struct CommonOptions: ParsableArguments {
         + "/etc/reprise/reprise.conf for the account reprise).", valueName: "file"))
   var config: String?
 
+  @Option(help: ArgumentHelp("Have this `reprise serve` carry the command out (default: $REPRISE_SERVER).", valueName: "url"))
+  var server: String?
+
   @Option(help: ArgumentHelp("Colours: auto, always or never.", valueName: "when"))
   var color: ColorChoice = .auto
 

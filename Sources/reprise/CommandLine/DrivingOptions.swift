@@ -30,6 +30,8 @@ struct DrivingOptions: ParsableArguments {
   /// Set by the commands that have a `PauseOption`.
   var pauses: Bool = false
 
+  var limitsOutput: Bool { Self.bytes(outputLimit) != Limits.storedOutputBytes }
+
   mutating func validate() throws {
     if let reconnectFor, Self.milliseconds(reconnectFor) == nil {
       throw ValidationError("--reconnect-for takes a number with a unit: 500ms, 30s, 5m or 2h")

@@ -30,8 +30,8 @@ struct InputOptions: ParsableArguments {
         let read = try InputFile(file).values(for: declared())
         fromFiles.merge(read) { $1 }
         files.names.removeAll { read[$0] != nil }
-        // `/dev/stdin` may be a file now, and something else for a later command.
-        if TextFile.isFile(file.name), !file.name.hasPrefix("/dev/"), !file.name.hasPrefix("/proc/") {
+        // `/dev/stdin` may be a file now, and something else for a later command. A caller's file is not on this machine.
+        if Caller.current == nil, TextFile.isFile(file.name), !file.name.hasPrefix("/dev/"), !file.name.hasPrefix("/proc/") {
           files.paths.append(Path.whole(file.name))
           files.names += read.keys.sorted()
         }

@@ -20,6 +20,8 @@ struct ApproveCommand: Command {
 
       If the runbook, its inventory, a file of inputs or an uploaded file has been edited, nothing is approved \
       without --original, and the command exits with 75.
+
+      A run of `reprise run --at` takes the answer beforehand.
       """)
 
   static let isOutputOnly = false
@@ -59,7 +61,7 @@ struct ApproveCommand: Command {
   @MainActor private func answer(
     in store: any RunStore, isRepeated: Bool
   ) async throws -> ExitStatus {
-    let summary = try await store.find(run)
+    let summary = try await store.lookUp(run)
     let state = try await store.state(of: summary.id)
     let asked = try question(summary, state)
     guard state.mayAnswerHere(asked.path) else {
@@ -85,6 +87,7 @@ struct ApproveCommand: Command {
       Output.error.write(lines.rendered(common.errorStyle))
       return .stopped
     }
+    if summary.dueAt != nil { return try await answerAhead(asked.path, of: state, in: store) }
     let texts = state.wordings(of: state.questions(of: asked)).map(\.text)
     // Without `--seen`, the mark only makes sure that the texts printed are those answered.
     var approval = Approval(
@@ -115,6 +118,19 @@ struct ApproveCommand: Command {
     }
   }
 
+  @MainActor private func answerAhead(_ path: StepPath, of state: RunState, in store: any RunStore) async throws -> ExitStatus {
+    guard try await store.answerAhead(path, of: state.runID, isApproved: !deny, comment: comment, by: Person.current.signature) else {
+      let lead: Line = Line("Nothing was answered: run \(state.runID) has just started or ended. To see it:  ")
+      Output.error.write(lead.ending(with: common.commands.show(state.runID)).rendered(common.errorStyle))
+      return .stopped
+    }
+    write(state.runID, path, [state.prompt(TaskID(path)) ?? ""])
+    if !json, let due = state.deferral.until {
+      Output.standard.write("The run gets this answer when it starts, at \(ClockText.local.withOffset.dateAndMinute(due)).\n")
+    }
+    return .done
+  }
+
   /// The open question of the step named on the command line.
   private func question(
     _ summary: RunSummary, _ state: RunState
@@ -123,10 +139,15 @@ struct ApproveCommand: Command {
     guard state.index.steps.contains(where: { name.fits(TaskID($0.path)) }) else {
       throw .noSuchTask(step, run: summary.id, steps: state.index.steps.map(\.path))
     }
-    let questions = summary.isOver ? [] : state.questions
+    let questions = summary.isOver ? [] : state.questions + state.questionsAhead.map { TaskID($0.path) }
     let waiting = Set(questions.map(\.step)).sorted()
     let meant = name.fitting(waiting.map { TaskID($0) }).map(\.step)
     guard let asked = questions.first(where: { $0.step == meant.first }) else {
+      if summary.dueAt != nil {
+        throw .usage(
+          "`\(step)` of run \(summary.id) can't be answered beforehand",
+          help: "only a `confirm` outside loops can, if its question shows no output or host")
+      }
       throw .usage(
         "`\(step)` of run \(summary.id) is not waiting for an answer",
         help: waiting.isEmpty
@@ -146,7 +167,7 @@ struct ApproveCommand: Command {
     _ summary: RunSummary, _ store: any RunStore
   ) async throws -> CommandError {
     let state: RunState = try await store.state(of: summary.id)
-    let asked: Instance = try question(try await store.find(run), state)
+    let asked: Instance = try question(try await store.lookUp(run), state)
     if let deadline = state.questions(of: asked).compactMap(state.answerDeadline).min(), deadline <= SystemClock().now() {
       return .usage(
         "the time to answer `\(step)` ended at \(ClockText.local.dateAndTime(deadline))",

@@ -29,9 +29,10 @@ struct CancelCommand: Command {
 
   @MainActor func execute() async throws -> ExitStatus {
     let store = try await common.location.openStore()
-    let summary = try await store.find(run) { run in
+    let summary = try await store.lookUp(run) { run in
       if case .ended = run.state { false } else { true }
     }
+    try await driving.admitCaller(to: summary, in: store, for: "cancelling run \(summary.id)")
     if case .ended = summary.state { return try await conclude(summary, store) }
     let request = OwnerRequest(store: store, run: summary.id)
     if let owner = summary.owner {
@@ -110,6 +111,6 @@ struct CancelCommand: Command {
   }
 
   private var commands: Commands {
-    Commands(stateFlags: common.location.stateFlags, hostFlags: hosts.flags)
+    Commands(stateFlags: common.location.stateFlags, hostFlags: hosts.flags, isRemote: Caller.current != nil)
   }
 }

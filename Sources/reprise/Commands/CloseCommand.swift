@@ -30,7 +30,8 @@ struct CloseCommand: Command {
 
   @MainActor func execute() async throws -> ExitStatus {
     let store = try await common.location.openStore()
-    let summary = try await store.find(run) { !$0.isOver }
+    let summary = try await store.lookUp(run) { !$0.isOver }
+    try await driving.admitCaller(to: summary, in: store, for: "closing run \(summary.id)", forcing: ["--copy-is-lost": copyIsLost])
     if summary.isOver { return conclude(summary, wasOver: true) }
     if let owner = summary.owner { throw summary.isOwned(by: owner) }
     var driving = driving

@@ -36,20 +36,23 @@ struct ListCommand: Command {
       try BuiltInRunbooks.copy(to: copy)
       return .done
     }
+    let offered: [String]? = Caller.runbookNames
     if let name {
+      if let offered, !offered.contains(name) { throw .noSuchRunbook(name, directory: place.directory, known: offered) }
       try tell(name, column: name.count)
       return .done
     }
-    let names = RunbookDirectory(path: place.directory).allNames
+    let names = offered ?? RunbookDirectory(path: place.directory).allNames
     if names.isEmpty, !json {
       Output.error.write(
-        "There are no runbooks in \(place.directory); pass their directory with --runbooks DIR.\n")
+        offered != nil ? "The server offers you no runbook.\n" : "There are no runbooks in \(place.directory); pass their directory with --runbooks DIR.\n")
     }
     if json {
       for name in names where Output.standard.isOpen { try tell(name, column: 0) }
       return .done
     }
     let sections = RunbookDirectory(path: place.directory).sections
+      .map { (heading: $0.heading, names: $0.names.filter { offered?.contains($0) ?? true }) }.filter { !$0.names.isEmpty }
     let column = sections.flatMap(\.names).map(\.count).max() ?? 0
     for (position, section) in sections.enumerated() {
       let heading: [Line] = section.heading.map { [Line($0 + ":", .quiet)] } ?? []
@@ -71,11 +74,16 @@ struct ListCommand: Command {
   private func tell(_ runbook: String, column: Int) throws(CommandError) {
     let (directory, file) = try RunbookDirectory.find(runbook, in: place.directory)
     let result = try directory.compile(file)
+    var listing: RunbookListing = RunbookListing(runbook, file, result)
+    listing.environments = Caller.environments(of: runbook)
     Output.standard.write(
       json
-        ? RunbookListing(runbook, file, result).json + "\n"
+        ? listing.json + "\n"
         : RunbookList.lines(runbook, file, result, column: column, withInputs: name != nil)
           .rendered(common.style))
+    if !json, name != nil, let environments = listing.environments {
+      Output.standard.write([Line("Environments: " + environments.joined(separator: ", "), .quiet)].rendered(common.style))
+    }
   }
 }
 

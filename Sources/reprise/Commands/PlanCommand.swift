@@ -37,6 +37,7 @@ struct PlanCommand: Command {
   @OptionGroup var common: CommonOptions
 
   @MainActor func execute() async throws(CommandError) -> ExitStatus {
+    let chosen = try chosen.forCaller(driving)
     let placed = try chosen.compile(isRecorded: false).placed
     let (loaded, bound) = (placed.loaded, try chosen.bind(placed, common.errorStyle, onlyAllowed: onlyAllowed))
     let binding = try await HostPlaces.resolve(bound, chosen.hosts.access)

@@ -59,7 +59,8 @@ struct ReportCommand: Command {
     case .html: text = HTMLReport.render(document, words, time: SessionReporter.local)
     case .json: text = JSONReport.render(document, words)
     }
-    guard let output else {
+    // A remote caller writes the file on their own machine.
+    guard let output, Caller.current == nil else {
       Output.standard.write(text)
       return .done
     }

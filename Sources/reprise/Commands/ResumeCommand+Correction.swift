@@ -17,8 +17,8 @@ extension ResumeCommand {
   }
 
   var hasNewValues: Bool { !given.inputs.isEmpty || given.inventory != nil }
-  /// The server asks its guests before it starts this command.
-  var isUnattended: Bool { Person.isStandby || Person.isServed }
+  /// The page and the API ask their guests before they start this command.
+  var isUnattended: Bool { Person.isStandby || Person.isServedWithoutCaller }
   var readsRunbook: Bool { edits.adopt || edits.rewind }
   var corrects: Bool { readsRunbook || edits.rewindTo != nil }
 

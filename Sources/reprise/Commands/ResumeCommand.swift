@@ -65,6 +65,9 @@ struct ResumeCommand: Command {
   @OptionGroup(title: HelpSection.common) var consent: ConsentOptions
   @OptionGroup var common: CommonOptions
 
+  /// Like `--yes`, but only for the runbook's own questions.
+  var confirmsQuestions: Bool = false
+
   mutating func validate() throws {
     driving.pauses = pause.isGiven
     if let task = decided.rerun.first(where: decided.accept.contains) {
@@ -88,6 +91,13 @@ struct ResumeCommand: Command {
     let overrides = try override.safeguards(of: "resume")
     let store = try await common.location.openStore()
     guard let summary = try await chosenRun(store) else { return .usage }
+    try await admitCaller(to: summary, in: store)
+    // The runbook's name may have been meant for the run before it.
+    if let due = summary.dueAt, SystemClock.wall < due {
+      throw CommandError.usage(
+        "run \(summary.id) starts by itself at \(ClockText.local.dateAndMinute(due))",
+        help: "to start it now: `\(manner.commands.cancel(summary.id)) && \(manner.commands.resume(summary.id))`")
+    }
     if let record = summary.notStarted {
       throw CommandError.usage("run \(summary.id) never started, so there is nothing to resume", help: record.reason)
     }
@@ -122,10 +132,12 @@ struct ResumeCommand: Command {
     if let command = try await changingAnswer(of: summary, in: store) { return try await command.resume(stage) }
     let edit = try await pendingEdit(of: summary, in: store)
     if stage == .typed, !readsRunbook, !edits.original, hasNewValues || edit?.isPassedOver == false {
+      if let edit, let status = try await offerOriginal(despite: edit, to: summary, in: store, manner) { return status }
       return try await reviewing(summary.id).resume(.undecided)
     }
     var correction: RunCorrection?
     var options = manner.driveOptions
+    if confirmsQuestions { options.confirmsAll = Person.current.signature }
     if corrects {
       // The changes are shown against the run as it is now.
       options.expectedEvents = options.expectedEvents ?? summary.eventCount
@@ -136,7 +148,9 @@ struct ResumeCommand: Command {
       }
       let state = try await store.state(of: summary.id)
       switch try await CorrectionDialogue(command: self, stage: stage, state: state, manner: manner).hold() {
-      case .agreed(let read): correction = read
+      case .agreed(let read):
+        try admitCaller(to: read, of: state)
+        correction = read
       case .stopped(let status): return status
       case .instead(let command, let next): return try await command.resume(next)
       }
@@ -263,13 +277,13 @@ struct ResumeCommand: Command {
     // In a shared state, never default to somebody else's run.
     let isRecent =
       SystemClock().now() < last.lastEvent + 24 * 3_600_000
-      && (!common.location.isDatabase || last.by == Person.current.description)
+      && (!common.location.isDatabase && Caller.current == nil || last.by == Person.current.description)
     // Only a failed run can be a dead end, and finding out means reading all its events.
     if isRecent, last.isResumable, !last.isOneOff {
       if last.state != .ended(.failed) { return last }
       if try await !store.state(of: last.id).isDeadEnd { return last }
     }
-    let candidates = try await store.runs(RunQuery(limit: 1000) { !$0.isOver }).filter(\.isResumable)
+    let candidates = try await store.runs(RunQuery(limit: 1000) { !$0.isOver && Caller.sees($0) }).filter(\.isResumable)
     if isRecent, candidates.map(\.id) == [last.id] { return last }
     var open: [RunSummary] = []
     for candidate in candidates {

@@ -63,6 +63,19 @@ struct RollbackCommand: Command {
           : "the last run, of \(summary.identity), is \(summary.id) (\(summary.word)). To undo it: "
             + "`\(manner.commands.rollback(summary.id))`")
     }
+    if !dryRun {
+      try await driving.admitCaller(
+        to: summary, in: store, for: "rolling back run \(summary.id)",
+        forcing: [
+          "--past-point-of-no-return": pastPointOfNoReturn, "--copy-is-lost": copyIsLost, "--override": !overrides.isEmpty,
+          "--without": !without.hosts.isEmpty,
+        ])
+    }
+    if let due = summary.dueAt {
+      throw CommandError.usage(
+        "run \(summary.id) starts at \(ClockText.local.dateAndMinute(due)), so there is nothing to undo yet",
+        help: "to cancel it: `\(manner.commands.cancel(summary.id))`. `\(manner.commands.runs())` lists the earlier runs")
+    }
     if let record = summary.notStarted {
       throw CommandError.usage("run \(summary.id) never started, so there is nothing to undo", help: record.reason)
     }
@@ -102,6 +115,7 @@ struct RollbackCommand: Command {
     let isOverridden = overrides.contains(.laterRuns)
     var (unseen, seen): ([LaterRun], Set<String>) = (later, [])
     while !unseen.isEmpty {
+      guard Caller.has(.force, on: state) else { throw CommandError.lacksForce(despite: unseen) }
       guard agrees(despite: unseen, to: summary.id, isOverridden: isOverridden, manner) else { return .stopped }
       overrides.insert(.laterRuns)
       seen.formUnion(unseen.map(\.name))
@@ -162,7 +176,7 @@ struct RollbackCommand: Command {
   @MainActor private func changedBefore(
     _ run: RunSummary, _ store: any RunStore
   ) async throws -> RunSummary? {
-    let query = RunQuery(limit: 100, before: run.id) { $0.identity == run.identity && ![.rolledBack, .closed].contains($0.outcome) }
+    let query = RunQuery(limit: 100, before: run.id) { $0.identity == run.identity && ![.rolledBack, .closed].contains($0.outcome) && Caller.sees($0) }
     let earlier = try await store.runs(query).filter {
       $0.started < run.started && $0.owner == nil && $0.eventCount <= 100_000
     }

@@ -28,7 +28,7 @@ struct RunsCommand: Command {
       let (environment, notStarted, json) = (environment, notStarted, json)
       @Sendable func isListed(_ kind: RunKind) -> Bool {
         environment ?? kind.identity.environment == kind.identity.environment
-          && (kind.hasStarted ? !notStarted : notStarted || !json)
+          && (kind.hasStarted ? !notStarted : notStarted || !json) && Caller.sees(kind)
       }
       let folds = !json && !all && !notStarted
       if folds { folded = try await FoldedRuns(among: store.census().filter { isListed($0.key) }, in: store) }

@@ -26,9 +26,10 @@ struct StopCommand: Command {
 
   @MainActor func execute() async throws -> ExitStatus {
     let store = try await common.location.openStore()
-    let before = try await store.find(run) {
+    let before = try await store.lookUp(run) {
       $0.owner != nil || [.stopped(.answered), .stopped(.waitingForPerson)].contains($0.state)
     }
+    try await Caller.require(.operate, on: before, in: store, for: "stopping run \(before.id)")
     if let owner = before.owner {
       if owner.isStopped { throw before.isOwned(by: owner) }
       let request = OwnerRequest(store: store, run: before.id)
@@ -45,7 +46,7 @@ struct StopCommand: Command {
         ? RunRow(after).json + "\n"
         : lines(after, hasStopped: isHeld || before.owner != nil).rendered(common.style))
     // A standby may still take up a run that had no process to ask.
-    return after.mayGoOnByItself && (after.owner != nil || common.location.isDatabase)
+    return after.mayGoOnByItself && (after.owner != nil || after.dueAt != nil || common.location.isDatabase)
       ? .stopped : .done
   }
 
@@ -53,6 +54,10 @@ struct StopCommand: Command {
     if let owner = after.owner {
       return Line("Process \(owner.process) has not stopped run \(after.id) yet. To see it:  ")
         .ending(with: common.commands.show(after.id))
+    }
+    if let due = after.dueAt {
+      return Line("Run \(after.id) has no process to stop, and still starts at \(ClockText.local.dateAndMinute(due)). Use:  ")
+        .ending(with: common.commands.cancel(after.id))
     }
     if after.mayGoOnByItself, common.location.isDatabase {
       return Line("Run \(after.id) has no process to stop, and a standby may resume it. Use:  ")

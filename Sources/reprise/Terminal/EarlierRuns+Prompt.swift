@@ -7,6 +7,10 @@ extension EarlierRuns {
   func notice(_ commands: Commands) -> [Line] {
     let warning = warning.map { [Line($0, .attention)] } ?? []
     guard let last, !last.isOver else { return warning }
+    if let due = last.dueAt {
+      let lead: Line = Line("Run \(last.id) of \(last.identity) is queued for \(ClockText.local.dateAndMinute(due)):  ")
+      return warning + lead.ending(with: commands.show(last.id))
+    }
     var line = Line("The last run of \(last.identity), ")
     line.append(last.id, .strong)
     line.append(" (\(last.word), \(ClockText.local.dateAndMinute(last.started))), ")

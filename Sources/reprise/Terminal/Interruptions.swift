@@ -29,11 +29,14 @@ final class Interruptions: Sendable {
   private let hangsUp = Mutex(false)
   private let detach: @Sendable () -> Void
   private let lastWord: String
+  private let farewell: String?
 
   /// - Parameters:
   ///   - lastWord: written before a second signal ends the process.
+  ///   - farewell: for a remote caller who may not stop the run. It is written, and only their own command ends.
   ///   - detach: called once, on a queue of its own.
-  init(lastWord: String, detach: @escaping @Sendable () -> Void) {
+  init(lastWord: String, farewell: String?, detach: @escaping @Sendable () -> Void) {
+    self.farewell = farewell
     self.lastWord = lastWord
     self.detach = detach
   }
@@ -42,7 +45,7 @@ final class Interruptions: Sendable {
     for number in [SIGINT, SIGTERM, SIGHUP] {
       if isIgnored(number) { continue }
       if number == SIGHUP { hangsUp.withLock { $0 = true } }
-      watch(number) { [self] in interrupt() }
+      watch(number) { [self] in interrupt(isByCaller: number == SIGINT) }
     }
     watch(SIGWINCH) { [self] in
       if case .driven = stage.withLock(\.self) { screen.show(.resized) }
@@ -62,7 +65,8 @@ final class Interruptions: Sendable {
         var input = pollfd(fd: 0, events: 0, revents: 0)
         let isOver = count < 0 || poll(&input, 1, 0) != 0
         if isOver { reader.withLock { $0 }?.source.cancel() }
-        answer(nil)
+        // A remote caller who is gone has not asked for anything.
+        if !isOver || CallerTerminal.current == nil { answer(nil) }
       }
     }
     let kept = EventSource(source)
@@ -71,11 +75,16 @@ final class Interruptions: Sendable {
   }
 
   /// Handles a signal: the first detaches, the second exits.
-  func interrupt() {
+  func interrupt(isByCaller: Bool = true) {
     switch stage.withLock(\.self) {
     case .driven: break
     case .over: return
     case .told(let status): _exit(status.rawValue)
+    }
+    if isByCaller, let farewell {
+      Output.error.write("\n" + farewell)
+      CallerTerminal.current?.dismiss(with: ExitStatus.stopped.rawValue)
+      return
     }
     let isSecond = isDetaching.withLock { isDetaching in
       defer { isDetaching = true }
@@ -116,6 +125,11 @@ final class Interruptions: Sendable {
   /// Restores the default signal actions after `stop`, so that Ctrl-C works at the prompt that follows.
   func restoreSignals() {
     for number in watched.withLock({ $0 }) { signal(number, SIG_DFL) }
+  }
+
+  /// The same for a command that waits after a run's process has ended.
+  static func restoreDefaults() {
+    for number in [SIGINT, SIGTERM] { signal(number, SIG_DFL) }
   }
 
   private func watch(_ number: Int32, _ handle: @escaping @Sendable () -> Void) {

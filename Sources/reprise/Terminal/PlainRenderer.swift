@@ -1,3 +1,4 @@
+import RunbookApp
 import RunbookCore
 import RunbookReport
 import RunbookStore
@@ -54,6 +55,7 @@ struct PlainRenderer: Renderer {
     if !isAttended {
       // The run also waits for a question with a time limit.
       let open = log.state.questions.filter { id in log.state.answerDeadline(of: id).map { now < $0 } ?? isPatient }
+        .filter { unseen == nil || log.state.index.step($0.step)?.askedValue != nil || !log.state.mayAnswerHere($0.step) }
         .compactMap { ShownQuestion($0, in: log.state) }
       lines += log.asked(open.filter { told.insert($0).inserted }.map(\.task))
     }

@@ -26,7 +26,8 @@ struct Prompt: Sendable {
     guard let next, next != question else { return }
     let isReworded =
       wordings.updateValue(next.wording, forKey: next.task) ?? next.wording != next.wording
-    if isReworded { Terminal.discardTypeahead() }
+    // A remote caller's line may arrive long after it was typed.
+    if isReworded || CallerTerminal.current != nil { Terminal.discardTypeahead() }
     if isReworded || question != nil { AnswerDebouncer.terminal.questionClosed() }
   }
 }

@@ -42,7 +42,8 @@ import RunbookSystem
     }
   }
 
-  private func result() async throws -> ExitStatus {
+  /// Waits until no process drives the run, and prints its closing lines.
+  func result() async throws -> ExitStatus {
     let clock = SystemClock()
     var run = summary
     while run.owner != nil {

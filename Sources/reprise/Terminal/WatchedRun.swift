@@ -1,3 +1,4 @@
+import Glibc
 import RunbookApp
 import RunbookCore
 import RunbookEngine
@@ -14,6 +15,8 @@ import Synchronization
   var introduction: [Line] = []
   /// Called if the journal has taken none of the events.
   var refused: (@MainActor (JournalError) async -> Void)?
+  /// A lock that keeps the run from starting is thrown, and not reported.
+  var waitsForLock: Bool = false
 
   /// How the run is displayed and how its hosts are reached.
   struct Manner {
@@ -32,7 +35,7 @@ import Synchronization
     var commands: Commands {
       Commands(
         stateFlags: common.location.stateFlags, hostFlags: hosts.kept == kept ? [] : hosts.flags,
-        runFlags: hosts.flags, runbooks: DefaultPlaces.wholeRunbooks)
+        runFlags: hosts.flags, runbooks: DefaultPlaces.wholeRunbooks, isRemote: Caller.current != nil)
     }
     /// A copy with missing connection options filled in from the run.
     func knowing(_ run: RunDescription?) -> Manner {
@@ -81,7 +84,9 @@ import Synchronization
     manner.output.write(introduction.rendered(manner.style))
     let screen = Screen(renderer(manner))
     let (commands, sender) = AsyncStream.makeStream(of: OperatorCommand.self)
-    let interruptions = Interruptions(lastWord: manner.commands.resume(session.opening.state)) {
+    // A run goes on without its caller.
+    if Caller.current != nil { signal(CommandKeeper.abandonment, SIG_IGN) }
+    let interruptions = Interruptions(lastWord: manner.commands.resume(session.opening.state), farewell: farewell(manner)) {
       screen.show(.detaching)
       sender.yield(.detach)
     }
@@ -108,6 +113,13 @@ import Synchronization
     await screen.close()
     interruptions.runIsOver()
     let newEvents = recorded.withLock(\.self)
+    if waitsForLock, newEvents == 0, case .journalFailed(let error) = end, case .lockHeld = error {
+      await messenger.finish(session.run)
+      interruptions.stop()
+      interruptions.restoreSignals()
+      if Caller.current != nil { signal(CommandKeeper.abandonment, SIG_DFL) }
+      throw error
+    }
     if end != .stopped(.rewound) {
       manner.output.write(session.changedSecrets(standingIn: state).map(\.line).rendered(manner.style))
       await close(end, state, manner, hasRecorded: newEvents > 0)
@@ -123,7 +135,7 @@ import Synchronization
       interruptions.restoreSignals()
       return try await goOn(afterRewindOf: state, events: session.eventCount + newEvents, prompted: session.prompted, manner)
     }
-    if manner.isAttended, end == .stopped(.inDoubt) {
+    if manner.isAttended, end == .stopped(.inDoubt), Caller.has(.force, on: state) {
       interruptions.restoreSignals()
       let events = session.eventCount + newEvents
       if var next = try await decideAboutChanges(state, events: events, manner) {
@@ -133,6 +145,13 @@ import Synchronization
       }
     }
     return status
+  }
+
+  /// What Ctrl-C tells a remote caller who may not stop the run. Nil for anybody else.
+  private func farewell(_ manner: Manner) -> String? {
+    if Caller.has(.operate, on: session.opening.state) { return nil }
+    let lead: Line = Line("Run \(session.run) goes on, since stopping it needs the role `operate`. To watch it:  ", .attention)
+    return lead.ending(with: manner.commands.logs(session.run, "--follow")).rendered(manner.common.errorStyle)
   }
 
   /// The edited runbook may have other secrets, hosts and receivers, so it gets a session of its own.
@@ -235,8 +254,9 @@ import Synchronization
       if asked != nil || ["y", "yes", "n", "no"].contains(answer),
         !state.mayAnswerHere(question.step)
       {
-        if case .usage(let what, let help) = CommandError.mayNotAnswer(question.step, state) {
-          screen.show(.engine(.notice("\(what); \(help)")))
+        switch CommandError.mayNotAnswer(question.step, state) {
+        case .usage(let what, let help), .forbidden(let what, let help): screen.show(.engine(.notice("\(what); \(help)")))
+        default: break
         }
         return
       }

@@ -145,6 +145,13 @@ enum LimitsPage {
     | Items per API page | \(Limits.apiPageItems) | status \(tested: "400") |
     | An idempotency key | \(Limits.idempotencyKeyCharacters) characters | status \(tested: "400") \
     |
+    | Commands of `--server` at once | \(Limits.commandsPerGuest) per guest, \(Limits.commands) in all \
+    | refused |
+    | Output that such a command keeps for its caller | \(bytes: Limits.unreadBytes) \
+    | it waits, as for a full pipe |
+    | A caller without a connection | \(seconds: Limits.absenceSeconds); \
+    \(seconds: Limits.absenceAtPromptSeconds) at a prompt | only a run goes on |
+    | A late start of `run --at` | \(seconds: Limits.latenessSeconds) | it waits for a person |
 
     ## Notifications, assistants and drafts
 

@@ -16,13 +16,16 @@ package struct LaterRunsConsent: Codable, Sendable {
   /// The run was started with `--queue`, and nobody has picked it up yet.
   package private(set) var isQueued: Bool = false
   package private(set) var leftQueueAt: Timestamp?
+  /// The run was started with `--at`.
+  package private(set) var wasDeferred: Bool = false
 
   mutating func apply(_ fact: Fact) {
     switch fact.event {
     case .ownerTook:
-      if isQueued { leftQueueAt = fact.time }
+      if isQueued || wasDeferred && owners == 1 { leftQueueAt = fact.time }
       (owners, isQueued) = (owners + 1, false)
     case .ownerLeft(.queued): isQueued = owners == 1
+    case .ownerLeft(.deferred): wasDeferred = true
     case .overridden(.laterRuns, _):
       toUndo = fact.time
       if !isRollingBack { toGoOn = fact.time }

@@ -23,6 +23,7 @@ struct Lifecycle: Codable, Sendable {
   private(set) var isNoReturnOverridden: Bool = false
   private(set) var allowsShortLists: Bool = false
   private(set) var laterRunsConsent: LaterRunsConsent = .init()
+  var deferral: Deferral = .init()
   /// Where the run was copied after its final outcome.
   private(set) var copiedTo: String?
 
@@ -41,6 +42,7 @@ struct Lifecycle: Codable, Sendable {
 
   mutating func apply(_ fact: Fact) {
     laterRunsConsent.apply(fact)
+    deferral.apply(fact.event)
     noteEnding(fact.event)
     switch fact.event {
     case .ownerTook(_, _, _, _, let isStandby):
@@ -57,7 +59,7 @@ struct Lifecycle: Codable, Sendable {
       copiedTo = nil
     case .runCopied(let place): copiedTo = place
     case .ownerLeft(.queued): isWithStandbys = true
-    case .ownerLeft(.answered): isAnswered = true
+    case .ownerLeft(.answered), .ownerLeft(.deferred): isAnswered = true
     case .overridden(let safeguard, _) where Safeguard.calendar.contains(safeguard):
       calendarOverrides.insert(safeguard)
     case .ownerLeft(.detached): (isWithStandbys, isStoppedByOperator) = (false, true)

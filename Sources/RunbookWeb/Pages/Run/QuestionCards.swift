@@ -10,11 +10,24 @@ struct QuestionCards {
   private var words: ReportWords { view.words }
 
   var markup: Markup {
-    guard state.question != nil else { return "" }
+    guard state.question != nil else { return "\(state.questionsAhead.map(cardAhead))" }
     let cards = Dictionary(grouping: state.questions, by: \.instance).values
       .sorted { $0[0].description < $1[0].description }
       .compactMap { ids in state.index.step(ids[0].step).map { card($0, ids) } }
     return "\(cards)"
+  }
+
+  private func cardAhead(_ step: Step) -> Markup {
+    let id: TaskID = TaskID(step.path)
+    guard let answer = state.answerAhead(to: step.path) else { return card(step, [id]) }
+    let deed: String =
+      answer.isApproved
+      ? words("Approved beforehand by", "Approuvé d'avance par")
+      : words("Denied beforehand by", "Refusé d'avance par")
+    return """
+      <article class="card" data-key="\(step.path)"><h2>\(state.wholeQuestion(id) ?? "")</h2>
+      <p>\(deed) \(answer.by)</p></article>
+      """
   }
 
   private func card(_ step: Step, _ ids: [TaskID]) -> Markup {

@@ -113,6 +113,10 @@ struct StatusBanner {
         since: view.state.lastEventAt)
     }
     guard summary.owner == nil else { return running }
+    if let due = summary.dueAt {
+      let sentence = words("Starts at ", "Démarre le ") + view.context.clock.dateAndMinute(due)
+      return Status(shown: summary.shown, tone: .attention, sentence: sentence)
+    }
     var sentence = words.plainStatus(summary)
     if let record = summary.notStarted { sentence += words.colon + " " + record.reason }
     if summary.shown == .failed, let first = view.failures.first {
