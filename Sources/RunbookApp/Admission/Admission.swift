@@ -115,7 +115,9 @@ package struct Admission: Sendable {
   }
 
   /// Nil if work may start at that time.
-  package func blackout(at now: Timestamp = SystemClock.wall, overriding overrides: Set<Safeguard> = []) -> Blackout? {
+  package func blackout(
+    at now: Timestamp = SystemClock.wall, overriding overrides: Set<Safeguard> = []
+  ) -> Blackout? {
     var all: [Blackout] = [own?.blackout(at: now, overriding: overrides)].compactMap(\.self)
     let reached: [(Environment, String)] = overlaps.map { ($0, Self.words($1, of: $0)) }
     let possible: [(Environment, String)] = unknown.map {

@@ -67,7 +67,8 @@ import RunbookSystem
     var seen: Set<String> = []
     // A queue may be long, and a run that has never left it has done nothing.
     return runs.filter {
-      ($0.state != .stopped(.queued) || $0.lastEvent > $0.started) && $0.dueAt == nil && seen.insert($0.id).inserted
+      ($0.state != .stopped(.queued) || $0.lastEvent > $0.started) && $0.dueAt == nil
+        && seen.insert($0.id).inserted
     }
   }
 

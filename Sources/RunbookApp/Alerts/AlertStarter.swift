@@ -20,7 +20,8 @@ import RunbookSystem
   package func start(_ alerts: [Alert], by rule: AlertRule, for guest: Invitations.Guest)
     async throws -> [(run: String, isNew: Bool)]
   {
-    let isRolling: Bool = PlanIndex(try launcher.catalog.inputs(of: rule.identity, for: guest).plan).nodes
+    let isRolling: Bool = PlanIndex(try launcher.catalog.inputs(of: rule.identity, for: guest).plan)
+      .nodes
       .contains { $0.loop?.group != nil }
     var refusals: [any Error] = []
     var fleets: [[String: String]: RunState] = [:]

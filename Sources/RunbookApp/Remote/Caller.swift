@@ -58,7 +58,8 @@ package struct Caller: Codable, Sendable {
   }
 
   /// - Parameter deed: what needs it, such as `--accept`.
-  package static func require(_ role: Role, on run: RunState, for deed: String) throws(CommandError) {
+  package static func require(_ role: Role, on run: RunState, for deed: String) throws(CommandError)
+  {
     if !has(role, on: run) { throw .lacks(role, to: deed) }
   }
 

@@ -29,7 +29,9 @@ package struct CommandRequest: Codable, Sendable {
     id = (0..<4).map { _ in String(UInt32.random(in: 1 << 28 ... .max), radix: 16) }.joined()
     (self.command, self.arguments, self.files) = (command, arguments, files)
     (self.serverOption, terminal) = (serverOption, .own)
-    if arguments.contains(SudoLogin.flag) { sudoPassword = Terminal.environment(SudoLogin.variable) }
+    if arguments.contains(SudoLogin.flag) {
+      sudoPassword = Terminal.environment(SudoLogin.variable)
+    }
     zone = (Terminal.environment("TZ") ?? Path.absolute("/etc/localtime"))
       .split(separator: "zoneinfo/").last.map(String.init)
     offset = Int32(clamping: ClockText.local.offset(SystemClock.wall) / 1000)

@@ -29,7 +29,8 @@ import RunbookSystem
     else { throw RunLauncher.Refusal(kind: .busy, reason: "Too many commands are running.") }
     try record(request, of: guest)
     let variables: [String: String] = [
-      CommandKeeper.variable: "1", Caller.variable: Caller(request, of: guest, launcher).compactJSON,
+      CommandKeeper.variable: "1",
+      Caller.variable: Caller(request, of: guest, launcher).compactJSON,
     ]
     let program: DetachedProgram = try launcher.spawn(
       [request.command] + request.arguments,

@@ -21,7 +21,9 @@ import RunbookReport
   ) async -> EarlierRuns {
     var result = EarlierRuns()
     func newest(where isWanted: @escaping @Sendable (RunKind) -> Bool) async -> RunSummary? {
-      let query = RunQuery(limit: 2) { $0.identity == identity && $0.hasStarted && Caller.sees($0) && isWanted($0) }
+      let query = RunQuery(limit: 2) {
+        $0.identity == identity && $0.hasStarted && Caller.sees($0) && isWanted($0)
+      }
       return try? await store.runs(query).first { $0.id != run }
     }
     let latest = await newest { _ in true }

@@ -53,7 +53,8 @@ package struct LaterRun: Sendable {
     own.addPlannedFiles(of: old)
     let consent = old.laterRunsConsent
     let passed: [Timestamp?] = [
-      old.deferral.until == nil ? consent.leftQueueAt : SystemClock.wall, old.plan.yields ? own.first : nil, anew ? nil : consent.toGoOn,
+      old.deferral.until == nil ? consent.leftQueueAt : SystemClock.wall,
+      old.plan.yields ? own.first : nil, anew ? nil : consent.toGoOn,
     ]
     let since = passed.compactMap(\.self).max() ?? started
     // Whoever ran this runbook while the run was waiting for its time has asked for something newer.

@@ -33,7 +33,8 @@ package struct StartKey: Hashable, Sendable, CustomStringConvertible {
   package var description: String { key + "-" + request }
 
   /// The run that this key has started, and whether it was for the same request.
-  package func run(in store: any RunStore) async throws(JournalError) -> (id: String, isSame: Bool)? {
+  package func run(in store: any RunStore) async throws(JournalError) -> (id: String, isSame: Bool)?
+  {
     guard case .started(let id, let stored) = try await lookUp(in: store) else { return nil }
     return (id, stored == description)
   }

@@ -18,7 +18,8 @@ package struct StartTime: Sendable {
       minute = nil
       return
     }
-    let form = /(?:(\d{4})-(\d\d)-(\d\d)[T ])?(\d?\d:\d\d)(?::([0-5]\d)(?:\.\d+)?)? ?(Z|[+\-]\d\d:\d\d)?/
+    let form =
+      /(?:(\d{4})-(\d\d)-(\d\d)[T ])?(\d?\d:\d\d)(?::([0-5]\d)(?:\.\d+)?)? ?(Z|[+\-]\d\d:\d\d)?/
     guard let match = argument.trimmed.wholeMatch(of: form), let time = WallTime.minute(match.4)
     else { return nil }
     (minute, seconds) = (time, match.5.flatMap { Int($0) } ?? 0)
@@ -45,7 +46,8 @@ package struct StartTime: Sendable {
       (midnight.map { $0.seconds * 1000 } ?? present - present % day) + minute * 60_000
       + seconds * 1000
     if midnight == nil, wall <= present { wall += day }
-    let offsets: Set<Int> = Set([-day, day].map { clock.offset(Timestamp(milliseconds: wall + $0)) })
+    let offsets: Set<Int> = Set(
+      [-day, day].map { clock.offset(Timestamp(milliseconds: wall + $0)) })
     let instants: [Timestamp] = offsets.map { Timestamp(milliseconds: wall - $0) }.filter {
       ($0 + clock.offset($0)).milliseconds == wall
     }
@@ -56,7 +58,8 @@ package struct StartTime: Sendable {
         help: "add the offset that you mean, as in 2027-03-01T02:00+01:00")
     }
     guard instant > now else {
-      throw .usage("\(clock.withOffset.dateAndMinute(instant)) has passed", help: "choose a later time")
+      throw .usage(
+        "\(clock.withOffset.dateAndMinute(instant)) has passed", help: "choose a later time")
     }
     return instant
   }

@@ -38,7 +38,9 @@ package struct StateLocation: Sendable {
       offersShell: !Person.current.isKnown, isRemote: Caller.current != nil)
   }
   package var stateFlags: [String] {
-    if let caller = Caller.current { return caller.request.serverOption.map { ["--server", $0] } ?? [] }
+    if let caller = Caller.current {
+      return caller.request.serverOption.map { ["--server", $0] } ?? []
+    }
     let file: String? = ServiceConfiguration.current.flatMap {
       $0.source == .option ? $0.content.path : nil
     }

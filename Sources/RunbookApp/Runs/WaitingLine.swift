@@ -23,7 +23,9 @@ import RunbookSystem
   package func stand() async throws(JournalError) -> Int {
     var ahead: Int = 0
     try await update { places in
-      let own: [String] = [subject, ticket, "\(SystemClock.wall.milliseconds + Self.leaseMilliseconds)"]
+      let own: [String] = [
+        subject, ticket, "\(SystemClock.wall.milliseconds + Self.leaseMilliseconds)",
+      ]
       let position: Int = places.firstIndex { $0[1] == ticket } ?? places.count
       places.replaceSubrange(position..<min(position + 1, places.count), with: [own])
       ahead = places[..<position].count { $0[0] == subject }

@@ -78,7 +78,9 @@ package enum SudoLogin {
 
   @MainActor private static func ask() throws(SecretProblem) -> [UInt8] {
     if let typed { return typed }
-    if let given = Caller.current?.request.sudoPassword ?? Terminal.environment(variable) { return Array(given.utf8) }
+    if let given = Caller.current?.request.sudoPassword ?? Terminal.environment(variable) {
+      return Array(given.utf8)
+    }
     guard Terminal.isAttended else {
       throw problem("there is no terminal to prompt on", "use a terminal, or set \(variable)")
     }

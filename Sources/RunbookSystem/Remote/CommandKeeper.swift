@@ -87,7 +87,10 @@ package struct CommandKeeper {
 
   /// What the command writes past `Output`, such as the message of a crash.
   private mutating func readErrors() {
-    guard errors >= 0, let bytes = Self.read(errors) else { return errors = -1 }
+    guard errors >= 0, let bytes = Self.read(errors) else {
+      errors = -1
+      return
+    }
     if !bytes.isEmpty { unread.append(.error, bytes) }
   }
 

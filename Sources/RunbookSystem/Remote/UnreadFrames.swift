@@ -34,7 +34,10 @@ struct UnreadFrames {
 
   /// A later connection replaces the earlier one, which may be dead without anybody knowing.
   mutating func follow(on socket: Int32, from position: Int) {
-    guard (start...start + bytes.count).contains(position) else { return _ = close(socket) }
+    guard (start...start + bytes.count).contains(position) else {
+      _ = close(socket)
+      return
+    }
     hangUp()
     bytes.removeFirst(position - start)
     start = position

@@ -42,7 +42,8 @@ struct CommandAPI: Sendable {
     routes.post("commands/:command/input") { _, visit in
       let connection: Connection = try Self.connect(
         to: visit.parameter("command"), .input(Self.body(of: visit)), visit)
-      guard await blocking({ Deadline(after: .seconds(5)).wait(for: POLLIN, on: connection.socket) })
+      guard
+        await blocking({ Deadline(after: .seconds(5)).wait(for: POLLIN, on: connection.socket) })
       else { throw HTTPError(.serviceUnavailable, message: "The command has not taken it yet.") }
       return Response(status: .noContent)
     }

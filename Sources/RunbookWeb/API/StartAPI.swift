@@ -21,7 +21,9 @@ import RunbookReport
       let (directory, file) = try RunbookDirectory.find(name, in: launcher.runbooks.path)
       var listing = RunbookListing(name, file, try directory.compile(file))
       listing.environments =
-        launcher.catalog.identities(of: name, for: visit.guest, role: .view).compactMap(\.environment)
+        launcher.catalog.identities(of: name, for: visit.guest, role: .view).compactMap(
+          \.environment
+        )
         .unlessEmpty
       return listing
     }
@@ -69,7 +71,8 @@ import RunbookReport
       throw JSONBody.invalid("`at` must be \"window\", or a time such as 2027-03-01T02:00:00Z.")
     }
     return try await start(
-      request(body, visit), previewed: digest, reason: body.string("reason"), at: time, key: ["api", key],
+      request(body, visit), previewed: digest, reason: body.string("reason"), at: time,
+      key: ["api", key],
       visit)
   }
 
@@ -106,7 +109,8 @@ import RunbookReport
     -> Response
   {
     let (id, isNew) = try await launcher.start(
-      request, previewed: previewed, reason: reason, at: time, as: visit.guest.name, idempotencyKey: key)
+      request, previewed: previewed, reason: reason, at: time, as: visit.guest.name,
+      idempotencyKey: key)
     var run = try await RunResource(id, in: runs, for: visit.guest)
     if isNew { run.warning = await runs.warning(for: request.identity, to: visit.guest, but: id) }
     return try Response.json(run, status: isNew ? .created : .ok)

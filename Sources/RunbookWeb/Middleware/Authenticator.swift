@@ -26,7 +26,8 @@ struct Authenticator: RouterMiddleware {
     guard let caller = try await caller(of: request, from: context.peer) else {
       return try unauthorized(request, context)
     }
-    try (request.changesSomething && !request.isForCommand ? writes : reads).admit(caller.guest.name)
+    try (request.changesSomething && !request.isForCommand ? writes : reads).admit(
+      caller.guest.name)
     var context = context
     (context.guest, context.hasToken) = caller
     if let proxy, context.peer == proxy.address {

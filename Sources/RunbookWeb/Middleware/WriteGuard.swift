@@ -34,7 +34,10 @@ struct WriteGuard: RouterMiddleware {
             + "proxy, check `reprise serve --url`.")
       }
     }
-    guard context.guest?.rights.isReadOnly == false || context.path == ["sign-out"] || request.isForCommand else {
+    guard
+      context.guest?.rights.isReadOnly == false || context.path == ["sign-out"]
+        || request.isForCommand
+    else {
       throw Self.readOnly
     }
     return try await next(request, context)

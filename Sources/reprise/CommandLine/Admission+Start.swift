@@ -7,8 +7,12 @@ extension Admission {
   /// Every new run passes here: the page, the API and schedules start `reprise run`.
   ///
   /// - Throws: while an environment is closed, or if its hosts would get the wrong inputs or secrets.
-  func admit(overriding overrides: Set<Safeguard>, at time: Timestamp? = nil, further: [String] = []) throws(CommandError) {
-    if let blackout = blackout(at: time ?? SystemClock.wall, overriding: overrides) { throw .blackout(blackout) }
+  func admit(
+    overriding overrides: Set<Safeguard>, at time: Timestamp? = nil, further: [String] = []
+  ) throws(CommandError) {
+    if let blackout = blackout(at: time ?? SystemClock.wall, overriding: overrides) {
+      throw .blackout(blackout)
+    }
     try requireValuesOfHosts(isNew: true)
     warn(further: further)
   }

@@ -10,7 +10,9 @@ enum ArgumentFile {
   static func read(_ argument: String) throws(CommandError) -> SourceFile? {
     guard argument.hasPrefix("@") else { return nil }
     let path = String(argument.dropFirst())
-    if let text = Caller.current?.request.files?[path] { return SourceFile(name: path, bytes: Array(text.utf8)) }
+    if let text = Caller.current?.request.files?[path] {
+      return SourceFile(name: path, bytes: Array(text.utf8))
+    }
     // The argument may be a guest's, and errors quote what was read.
     if Person.isServed {
       throw .usage("the service does not read `\(argument)`", help: "list the hosts themselves")

@@ -28,7 +28,9 @@ struct DiffCommand: Command {
   @MainActor func execute() async throws -> ExitStatus {
     let store = try await common.location.openStore()
     let state = try await store.state(of: store.lookUp(run).id)
-    if !Caller.has(.start, on: state) { try Caller.require(.approve, on: state, for: "seeing the diffs") }
+    if !Caller.has(.start, on: state) {
+      try Caller.require(.approve, on: state, for: "seeing the diffs")
+    }
     let (clock, hosts) = (SystemClock(), hosts.completed(by: state.description?.connection ?? []))
     let transport = SessionTransport(hosts.access, hiding: state.plan.secretVariables)
     let changes = PendingChanges(

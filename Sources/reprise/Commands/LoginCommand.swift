@@ -39,7 +39,8 @@ struct LoginCommand: Command {
       return .done
     }
     guard let token = try Tokens.token(in: text, for: server) else {
-      throw CommandError.usage("the link is for another server than \(server)", help: "leave out --server")
+      throw CommandError.usage(
+        "the link is for another server than \(server)", help: "leave out --server")
     }
     try ServerConnection(server, token: token).verify()
     try tokens.set(token, for: server)
@@ -54,8 +55,10 @@ struct LoginCommand: Command {
       HiddenInput.isAvailable
       ? HiddenInput.line(after: "Your invitation's link (not shown): ")
       : try? FileDescriptor.standardInput.readToEnd(limit: 4096)
-    guard let text = bytes.map({ String(decoding: $0, as: UTF8.self).trimmed }), !text.isEmpty else {
-      throw .usage("no link was given", help: "paste the one that `reprise invite` has printed for you")
+    guard let text = bytes.map({ String(decoding: $0, as: UTF8.self).trimmed }), !text.isEmpty
+    else {
+      throw .usage(
+        "no link was given", help: "paste the one that `reprise invite` has printed for you")
     }
     return text
   }

@@ -29,7 +29,8 @@ struct NoteCommand: Command {
     let (store, summary) = try await common.location.openToRead(run)
     let state: RunState = try await store.state(of: summary.id)
     guard Role.allowsNotes(Set(Role.allCases.filter { Caller.has($0, on: state) })) else {
-      throw CommandError.forbidden("a note needs another role than `view`", help: "ask whoever runs the server")
+      throw CommandError.forbidden(
+        "a note needs another role than `view`", help: "ask whoever runs the server")
     }
     guard try await store.add(note, to: state, by: Person.current.signature) else {
       throw CommandError.usage(

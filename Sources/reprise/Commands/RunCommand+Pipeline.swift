@@ -162,7 +162,8 @@ extension RunCommand {
   ) async throws -> ExitStatus {
     var status: ExitStatus = first
     while wait, case let before = try await store.summary(of: run),
-      case .stopped(.lockHeld) = before.state, Caller.has(.operate, on: try await store.state(of: run))
+      case .stopped(.lockHeld) = before.state,
+      Caller.has(.operate, on: try await store.state(of: run))
     {
       say("Waiting; the next try is in 15 seconds.")
       Interruptions.restoreDefaults()

@@ -46,7 +46,8 @@ struct StopCommand: Command {
         ? RunRow(after).json + "\n"
         : lines(after, hasStopped: isHeld || before.owner != nil).rendered(common.style))
     // A standby may still take up a run that had no process to ask.
-    return after.mayGoOnByItself && (after.owner != nil || after.dueAt != nil || common.location.isDatabase)
+    return after.mayGoOnByItself
+      && (after.owner != nil || after.dueAt != nil || common.location.isDatabase)
       ? .stopped : .done
   }
 
@@ -56,8 +57,10 @@ struct StopCommand: Command {
         .ending(with: common.commands.show(after.id))
     }
     if let due = after.dueAt {
-      return Line("Run \(after.id) has no process to stop, and still starts at \(ClockText.local.dateAndMinute(due)). Use:  ")
-        .ending(with: common.commands.cancel(after.id))
+      return Line(
+        "Run \(after.id) has no process to stop, and still starts at \(ClockText.local.dateAndMinute(due)). Use:  "
+      )
+      .ending(with: common.commands.cancel(after.id))
     }
     if after.mayGoOnByItself, common.location.isDatabase {
       return Line("Run \(after.id) has no process to stop, and a standby may resume it. Use:  ")

@@ -36,7 +36,8 @@ extension DrivingOptions {
     guard Caller.current != nil else { return }
     let state: RunState = try await store.state(of: run.id)
     try Caller.require(.operate, on: state, for: deed)
-    let given: [String] = options.filter(\.value).map(\.key) + (limitsOutput ? ["--output-limit"] : [])
+    let given: [String] =
+      options.filter(\.value).map(\.key) + (limitsOutput ? ["--output-limit"] : [])
     if let option = given.first { try Caller.require(.force, on: state, for: option) }
   }
 }

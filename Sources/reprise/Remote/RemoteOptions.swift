@@ -48,7 +48,8 @@ enum RemoteOptions {
     guard let own = byCommand[command] else {
       throw .usage(
         "`reprise \(command)` does not work through a server",
-        help: "run it on the server itself. For this machine's own runs, unset \(ServerAddress.variable) "
+        help:
+          "run it on the server itself. For this machine's own runs, unset \(ServerAddress.variable) "
           + "and leave out --server")
     }
     let allowed: [String] = own + ["--json", "--color", "--server"]

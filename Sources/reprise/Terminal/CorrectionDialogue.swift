@@ -81,7 +81,9 @@ import RunbookSystem
       return RunCorrection(edited: nil, changedFiles: [], wish: wish)
     }
     let (values, files) = try command.given.read(for: state.plan.inputs)
-    let admitted: [String: String]? = try Caller.inputs(for: state.identity, correcting: state) { _ in values }
+    let admitted: [String: String]? = try Caller.inputs(for: state.identity, correcting: state) {
+      _ in values
+    }
     let edited = try EditedRunbook.of(
       state, inputs: admitted ?? values, files: files, inventory: command.given.inventory)
     try Person.current.mayEdit(state, to: edited.plan)

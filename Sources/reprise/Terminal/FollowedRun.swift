@@ -21,7 +21,8 @@ import RunbookSystem
       commands: manner.commands)
     var renderer: any Renderer =
       manner.isJSON
-      ? JSONRenderer(run: id, sequence: 0) : PlainRenderer(log: log, style: manner.style, isPatient: true)
+      ? JSONRenderer(run: id, sequence: 0)
+      : PlainRenderer(log: log, style: manner.style, isPatient: true)
     var (sequence, isOthers, isTakenOver): (Int, Bool, Bool) = (0, false, false)
     var tasks: [AttemptKey: TaskID] = [:]
     while true {
@@ -42,7 +43,9 @@ import RunbookSystem
           let pieces: [OutputPiece] = try await store.output(
             of: id, key: key, stream, from: OutputPosition(generation: generation, offset: offset),
             limit: length)
-          for case .bytes(let bytes, _) in pieces { updates.append(.output(task: task, stream, bytes)) }
+          for case .bytes(let bytes, _) in pieces {
+            updates.append(.output(task: task, stream, bytes))
+          }
         default: break
         }
         renderer.take(updates.map(ScreenUpdate.engine), at: stored.fact.time)

@@ -11,7 +11,9 @@ import RunbookSystem
   func show() {
     if runs.isEmpty { return }
     let rows = runs.map { run in
-      guard run.summary.map({ Caller.sees($0.kind) }) ?? true else { return Line("  a run that you may not see") }
+      guard run.summary.map({ Caller.sees($0.kind) }) ?? true else {
+        return Line("  a run that you may not see")
+      }
       var line = Line("  ")
       line.append(run.name, .strong)
       let start: String? = run.summary.map {

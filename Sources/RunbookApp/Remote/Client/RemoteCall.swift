@@ -26,7 +26,8 @@ package struct RemoteCall {
   package var captured: [UInt8]?
 
   /// - Parameter isOutputOnly: the command changes nothing, so it ends when nobody reads it.
-  package init(_ request: CommandRequest, through connection: ServerConnection, isOutputOnly: Bool) {
+  package init(_ request: CommandRequest, through connection: ServerConnection, isOutputOnly: Bool)
+  {
     (self.request, self.connection, self.isOutputOnly) = (request, connection, isOutputOnly)
     keyboard = RemoteKeyboard(for: request.id, through: connection)
   }
@@ -80,7 +81,8 @@ package struct RemoteCall {
     }
     if mayHaveStarted, !isLost {
       Output.error.write(
-        "The connection to \(connection.address) is lost. The command goes on there; trying again.\n")
+        "The connection to \(connection.address) is lost. The command goes on there; trying again.\n"
+      )
     }
     isLost = mayHaveStarted
     poll(nil, 0, 500)

@@ -136,7 +136,8 @@ final class RemoteKeyboard: Sendable {
     }
   }
 
-  private func watch(_ source: any DispatchSourceProtocol, _ handle: @escaping @Sendable () -> Void) {
+  private func watch(_ source: any DispatchSourceProtocol, _ handle: @escaping @Sendable () -> Void)
+  {
     source.setEventHandler(handler: handle)
     source.resume()
     let kept: EventSource = EventSource(source)

@@ -13,7 +13,8 @@ package struct ServerAddress: Hashable, Sendable, CustomStringConvertible {
     guard Self.parts(ofLink: text) == nil else {
       throw .usage(
         "the server's address is an invitation's link, which is a secret",
-        help: "give the link to `reprise login`, and use only its part before /enter/ as the address")
+        help:
+          "give the link to `reprise login`, and use only its part before /enter/ as the address")
     }
     let form =
       /(?i)(https?):\/\/([a-z0-9_.\-]+|\[[0-9a-f:]+\])(:[0-9]{1,5})?((?:\/[a-z0-9_.~%\-]+)*)\/?/
@@ -31,7 +32,8 @@ package struct ServerAddress: Hashable, Sendable, CustomStringConvertible {
     guard scheme == "https" || isLoopback else {
       throw .usage(
         "\(description) has no TLS, so your token is not sent there",
-        help: "use the https:// address of its proxy, or a tunnel: `ssh -L 7171:localhost:7171 \(host)` "
+        help:
+          "use the https:// address of its proxy, or a tunnel: `ssh -L 7171:localhost:7171 \(host)` "
           + "and http://127.0.0.1:7171")
     }
   }

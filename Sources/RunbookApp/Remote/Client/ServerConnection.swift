@@ -53,7 +53,8 @@ package struct ServerConnection: Sendable {
       if isOver { break }
       rest += bytes
       while status ?? 0 < 200, let gap = rest.firstRange(of: "\r\n\r\n".utf8) {
-        status = WebhookResponse(headers: Array(rest[..<gap.lowerBound]), now: SystemClock.wall)?.status
+        status =
+          WebhookResponse(headers: Array(rest[..<gap.lowerBound]), now: SystemClock.wall)?.status
         rest.removeFirst(gap.upperBound)
       }
       guard status == 200 else { continue }
@@ -64,7 +65,8 @@ package struct ServerConnection: Sendable {
     let exit: Int32 = curl.reap(by: Deadline(after: .seconds(1))) ?? 28
     guard let status else {
       return [6, 7, 35, 60].contains(exit)
-        ? .unsent(Curl.problem(exit)) : .lost(isOver ? "has closed the connection" : Curl.problem(28))
+        ? .unsent(Curl.problem(exit))
+        : .lost(isOver ? "has closed the connection" : Curl.problem(28))
     }
     if (200..<300).contains(status) { return .read }
     let failure: Failure? = try? JSONDecoder().decode(Failure.self, from: Data(rest))
@@ -101,7 +103,8 @@ package struct ServerConnection: Sendable {
         ". Use the server's own address; its proxy must pass bearer tokens on")
     case .refused(404, _) where mayHaveStarted: return error("no longer has the command's output")
     case .refused(404, _), .refused(405, _):
-      return error("takes no commands", ". Check the address, and that it runs Reprise 2.0 or later")
+      return error(
+        "takes no commands", ". Check the address, and that it runs Reprise 2.0 or later")
     case .refused(let status, let message):
       return error(message.isEmpty ? "has answered with status \(status)" : "says: " + message)
     }
@@ -126,7 +129,9 @@ package struct ServerConnection: Sendable {
     }
     guard let input = DescriptorPair(), let output = DescriptorPair() else { throw failure(errno) }
     let nowhere: Int32 = open("/dev/null", O_WRONLY | O_CLOEXEC)
-    defer { for descriptor in [input.first, input.second, output.second, nowhere] { close(descriptor) } }
+    defer {
+      for descriptor in [input.first, input.second, output.second, nowhere] { close(descriptor) }
+    }
     switch ChildProcess.spawn(
       "curl", Curl.arguments, input: input.second, output: output.second, errors: nowhere)
     {

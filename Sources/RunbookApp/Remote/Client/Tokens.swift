@@ -18,7 +18,9 @@ package struct Tokens {
     guard facts.st_uid == geteuid(), facts.st_mode & 0o077 == 0 else {
       throw .usage(
         "others may have read or changed the tokens in \(Self.path)",
-        help: "if they can't have, `chmod 600 \(Commands.quoted(Self.path))`; otherwise have the tokens revoked")
+        help:
+          "if they can't have, `chmod 600 \(Commands.quoted(Self.path))`; otherwise have the tokens revoked"
+      )
     }
     let text: String = String(decoding: try TextFile.read(Self.path).decoded().bytes, as: UTF8.self)
     for line in text.split(whereSeparator: \.isNewline) {
@@ -34,7 +36,8 @@ package struct Tokens {
     if let token = try Tokens().byServer[server.description] { return token }
     throw .forbidden(
       given == nil
-        ? "you have no token for \(server)" : "\(Person.variable) is a link to another server than \(server)",
+        ? "you have no token for \(server)"
+        : "\(Person.variable) is a link to another server than \(server)",
       help: "`reprise login --server \(server)`, or set \(Person.variable)")
   }
 
@@ -61,7 +64,9 @@ package struct Tokens {
   /// - Parameter token: nil forgets it.
   /// - Returns: whether there was one.
   @discardableResult
-  package mutating func set(_ token: String?, for server: ServerAddress) throws(CommandError) -> Bool {
+  package mutating func set(_ token: String?, for server: ServerAddress) throws(CommandError)
+    -> Bool
+  {
     let wasKnown: Bool = byServer[server.description] != nil
     byServer[server.description] = token
     DefaultPlaces.makePrivate(Path.directory(of: Self.path))

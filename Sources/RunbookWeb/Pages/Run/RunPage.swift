@@ -20,7 +20,9 @@ enum RunPage {
       roles = guest.roles(on: run).subtracting(isOffered ? [] : [.start])
       answerable =
         roles.contains(.approve)
-        ? Set(run.questions.map(\.step) + run.questionsAhead.map(\.path)).filter { guest.mayAnswer($0, of: run) }
+        ? Set(run.questions.map(\.step) + run.questionsAhead.map(\.path)).filter {
+          guest.mayAnswer($0, of: run)
+        }
         : []
     }
 
