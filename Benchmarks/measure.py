@@ -24,6 +24,7 @@ import large_run
 import loopback
 import patroni
 import rehearsal
+import remote
 import round_trips
 import rows
 import scaling
@@ -58,6 +59,7 @@ CASES = [
     "large",
     "memory",
     "viewers",
+    "remote",
     "year",
     "test",
     "throwaway",
@@ -176,6 +178,8 @@ def measure(
         return found
     if case == "viewers":
         return viewers.measure(server, user, options.stored)
+    if case == "remote":
+        return remote.measure(server, user, HOSTS, rounds)
     if case == "year":
         return year.measure(
             server, user, options.year_runs, options.year_part or year.PARTS, rounds
