@@ -80,3 +80,18 @@ def test_a_corrected_purge_that_is_still_to_come_gets_its_own_backup(desk):
     purged(desk, STEPS.replace(PURGE, tell) + PURGE)
     desk.reprise(*choices(desk.reprise("resume", "--input=table=users", status=75))[0])
     assert (text(desk, "users.bak"), text(desk, "users")) == ("all users", "")
+
+
+HALFWAY = STEPS.replace(': > "$table"`', ': > "$table"; test -e ready`')
+
+
+def test_the_backup_stays_if_the_purge_has_failed_halfway(desk):
+    purged(desk, HALFWAY)
+    desk.reprise(*choices(desk.reprise("resume", "--input=notice=new", status=75))[0])
+    assert (text(desk, "orders.bak"), text(desk, "banner")) == ("all orders", "new")
+
+
+def test_a_command_that_takes_such_a_backup_again_says_so(desk):
+    purged(desk, HALFWAY)
+    screen = desk.reprise("resume", "--input=suffix=old", status=75)
+    assert "discard the result of backup" in " ".join(screen.split())

@@ -7,7 +7,7 @@ package struct RewindPlan: Sendable {
   package let repeated: [TaskID]
   /// Changes that have or may have succeeded, and have no rollback. Each needs a decision.
   package let irreversible: [TaskID]
-  /// The scripts that ran before one of those. It may have destroyed what they have saved.
+  /// The scripts that ran before one of those, or before one that has failed halfway. It may have destroyed what they have saved.
   package let possibleBackups: [TaskID]
   /// A crossed point of no return that is in the way.
   package let barrier: Instance?
@@ -32,11 +32,13 @@ package struct RewindPlan: Sendable {
     repeated = tasks.filter { task in
       (task.isTouched || task.hasSucceeded) && index.step(task.id.step)?.rollbackBlock == nil
     }.map(\.id)
-    irreversible = changes.filter { task in
+    let lasting: [TaskState] = changes.filter { task in
       index.step(task.id.step)?.reasonForNoRollback != nil && !state.hasOnlyLooked(task)
-        && (!task.hasFailed || state.lastAction(of: task.id)?.end?.status == 0)
+    }
+    irreversible = lasting.filter { task in
+      !task.hasFailed || state.lastAction(of: task.id)?.end?.status == 0
     }.map(\.id)
-    possibleBackups = state.possibleBackups(among: tasks, before: irreversible)
+    possibleBackups = state.possibleBackups(among: tasks, before: lasting.map(\.id))
     barrier = state.barrier().last { point in
       !stretch.starts.allSatisfy { index.follows($0, point) }
     }

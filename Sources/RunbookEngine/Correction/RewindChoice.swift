@@ -93,11 +93,13 @@ struct RewindChoice {
       spared.filter { differs($0) || state.tasks[$0]?.hasFailed == true }.map(\.step))
     let mayKeepAll = mayKeep(open.filter { !kept.contains($0) })
     offer?.mayKeep = mayKeepAll
-    // A corrected step without a rollback that is still to come needs the corrected backup.
-    let isStillToCome: Bool = (edit?.difference.changed ?? []).contains { change in
-      state.index.step(change.step)?.reasonForNoRollback != nil
-        && !plan.irreversible.contains { $0.step == change.step }
-    }
+    // A step without a rollback that is still to come needs the corrected script, if it is corrected too or has failed without it.
+    let isStillToCome: Bool =
+      plan.irreversible.isEmpty
+      || (edit?.difference.changed ?? []).contains { change in
+        state.index.step(change.step)?.reasonForNoRollback != nil
+          && !plan.irreversible.contains { $0.step == change.step }
+      }
     if mayKeepAll, !Set(backups).isDisjoint(with: unsettled),
       !(isStillToCome && backups.contains(where: differs))
     {
