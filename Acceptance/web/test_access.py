@@ -3,9 +3,11 @@
 import hashlib
 import json
 import re
+import uuid
 from urllib.parse import urlencode
 
 import yaml
+from remote import end_commands
 from served import HERE, ServedTest, free_port
 
 CALLERS = ("none", "expired", "read-only", "limited", "other origin", "writer")
@@ -26,6 +28,8 @@ DECISIONS = """answer stop cancel resume rollback close accept rerun skip-rollba
 PAGES = """/step?step=a /history /report /graph /log /output?task=a /download?task=a /events
   /log?step=a""".split()
 RESOURCES = "/tasks /history /events /report /rollback /output?task=a".split()
+# An id names one command of a guest on the whole machine, where tests may run side by side.
+COMMAND = uuid.uuid4().hex
 ROUTES = {
     **{("GET", path): PUBLIC for path in ("/page.css", "/page.js", "/api/v1/openapi.yaml")},
     ("GET", "/health"): PUBLIC,
@@ -70,6 +74,10 @@ ROUTES = {
     ("POST", "/api/v1/alertmanager?runbook=work"): write(204),
     ("POST", "/api/v1/alerts/disk"): write(204),
     ("POST", "/api/v1/runs"): write(201),
+    # Any guest starts, follows and leaves a command of their own. The command checks their rights.
+    ("POST", "/api/v1/commands"): (401, 401, 200, 200, 403, 200),
+    ("GET", f"/api/v1/commands/{COMMAND}"): (401, 401, 200, 200, 404, 200),
+    ("POST", f"/api/v1/commands/{COMMAND}/input"): (401, 401, 204, 204, 403, 204),
 }
 
 ROLES = ("view", "start", "approve", "operate", "force")
@@ -112,6 +120,10 @@ def request_body(path, secret):
         fields["without"] = ["db"] if path.startswith("/api/") else "db"
     if name in ("alertmanager", "disk"):
         fields = {"groupKey": "", "alerts": []}
+    if name == "commands":
+        fields = {"id": COMMAND, "command": "list", "arguments": []}
+    if name == "input":
+        fields = {"kind": "leave", "number": 1}
     if path.startswith("/api/"):
         return json.dumps(fields)
     return urlencode(
@@ -194,6 +206,7 @@ class Access(ServedTest):
             "[schedule nightly]\nrunbook = work\ncron = @yearly\ntime-zone = UTC\nexternal\n"
             "[alert disk]\nrunbook = work\nsender = alertmanager\n"
         )
+        self.addCleanup(end_commands, place)
         place.serve("--config=conf")
         secrets = [
             "",
@@ -264,7 +277,7 @@ class Access(ServedTest):
         for path, item in yaml.safe_load(description)["paths"].items():
             for method in item.keys() - {"parameters"}:
                 path = path.replace("{run}", "RUN").replace("{schedule}", "nightly")
-                path = path.replace("{alert}", "disk")
+                path = path.replace("{alert}", "disk").replace("{command}", COMMAND)
                 self.assertIn((method.upper(), "/api/v1" + path), paths)
 
     def test_an_invitation_keeps_its_limits_until_they_are_changed(self):

@@ -3,6 +3,7 @@
 import os
 import subprocess
 
+from remote import end_commands
 from served import HERE, ROOT, ServedTest
 
 VERSION = "4.32.5"
@@ -23,6 +24,7 @@ class Schema(ServedTest):
         place = self.place
         place.write("work", 'step a { run `echo hi` rollback `true` }\nstep go { confirm "Go?" }')
         place.reprise("run", "work", status=75)
+        self.addCleanup(end_commands, place)
         place.serve()
         tokens = [place.invite(f"tester{number}").token for number in range(12)]
         examples = "100" if os.environ.get("REPRISE_SOAK") else "5"
@@ -44,6 +46,7 @@ class Schema(ServedTest):
                 "NO_PROXY": "127.0.0.1",
                 "SCHEMATHESIS_HOOKS": str(HERE / "schema_hooks.py"),
                 "PYTHONDONTWRITEBYTECODE": "1",
+                "API": f"{place.url}/api/v1",
                 "TOKENS": " ".join(tokens),
                 "RUN": place.runs()[0]["run"],
             },
@@ -51,4 +54,4 @@ class Schema(ServedTest):
             text=True,
         )
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertRegex(done.stdout, r"Tested: 29\b")
+        self.assertRegex(done.stdout, r"Tested: 32\b")
