@@ -78,3 +78,13 @@ struct GuestValues {
     }
   }
 }
+
+extension Invitations.Guest {
+  /// Why the guest can't give this answer to an `ask`; nil if they can.
+  func problem(answering step: StepPath, with value: Value, in run: RunState) -> String? {
+    GuestValues(
+      plan: run.plan, given: [.answer(step): value], inputs: run.binding.inputs,
+      isLimited: !rights.isFull
+    ).problem
+  }
+}

@@ -26,6 +26,13 @@ package struct Caller: Codable, Sendable {
 
   private static let guest: Invitations.Guest? = current.map { .init(fields: $0.invitation) }
 
+  /// For the commands that messages suggest.
+  package static let reader: RemoteReader? = current.map { caller in
+    RemoteReader(
+      runbooks: Path.absolute(caller.runbooks), inventory: caller.inventory.map(Path.whole),
+      mayResume: { has(.operate, on: $0) })
+  }
+
   package let request: CommandRequest
   /// The server's options for reaching hosts.
   package let hostFlags: [String]
@@ -70,6 +77,20 @@ package struct Caller: Codable, Sendable {
     if current != nil { try require(role, on: await store.state(of: run.id), for: deed) }
   }
 
+  /// Throws if the answer to an `ask` would lead a path out of its directory, or change the host of an address.
+  package static func admit(answer: String, to step: Step, of run: RunState) throws(CommandError) {
+    guard let value = try? step.askedValue?.parse(answer: answer),
+      let problem = guest?.problem(answering: step.path, with: value, in: run)
+    else { return }
+    throw .usage("invalid answer for `\(step.path)`: " + problem.dropLast(), help: "give another value")
+  }
+
+  /// Whether the caller may learn that there is such an archived run.
+  @MainActor static func sees(archived id: String, of store: any RunStore) async -> Bool {
+    if guest?.rights.seesEverything ?? true { return true }
+    return (try? await ArchivedRun(id, of: store)).map { sees($0.summary.kind) } ?? false
+  }
+
   // MARK: - Runbooks
 
   /// The names that `list` shows; nil without a caller.
@@ -95,6 +116,10 @@ package struct Caller: Codable, Sendable {
         rules = try GuestInputs(EditedRunbook.loaded(for: run).plan, identity, for: guest, run: run)
       }
       let values: [String: String] = try given(rules.plan.inputs)
+      if let name = values.filter({ CredentialMask.isMasked($1) }).keys.min() {
+        throw CommandError.usage(
+          "`\(name)` has \(CredentialMask.hidden) in place of a credential", help: "put its value back")
+      }
       // The command refuses an unknown name, and suggests the right one.
       let unknown: [String: String] = values.filter { name, _ in
         !rules.plan.inputs.contains { $0.name == name }
@@ -104,11 +129,11 @@ package struct Caller: Codable, Sendable {
       ).merging(unknown) { $1 }
     } catch let refusal as RunLauncher.Refusal {
       if refusal.reason == Role.start.lack { throw .lacks(.start, to: "starting \(identity)") }
-      let problem: String =
-        refusal.reason.prefix(1).lowercased() + refusal.reason.dropFirst().dropLast()
+      let problem: String = (refusal.reason.prefix(1).lowercased() + refusal.reason.dropFirst().dropLast())
+        .replacing("on the command line", with: "on the server itself")
       throw refusal.kind == .forbidden
         ? .forbidden(problem, help: "leave it out, or ask whoever runs the server")
-        : .usage(problem, help: "`reprise list \(identity.name)` shows what it takes")
+        : .usage(problem, help: "`\(StateLocation(given: nil).commands.list(identity.name))` shows what it takes")
     } catch {
       throw CommandError(error)
     }
@@ -134,8 +159,12 @@ extension CommandError {
     return .lacks(.force, to: "this could undo the work of later runs\(names), so it")
   }
 
-  /// The error without what it says of a run that the caller may not see.
+  /// The error for somebody on another machine, without what it says of a run that they may not see.
   package var forCaller: CommandError {
+    if case .secret(var problem) = self, Caller.current != nil {
+      problem.remedy += "; a secret's file, variable or command is that of the server"
+      return .secret(problem)
+    }
     guard case .collision(let collision) = self, !Caller.has(.view, on: collision.other) else {
       return self
     }

@@ -28,8 +28,8 @@ extension StateLocation {
   /// The run that a command is to read, and the state or archive that has it.
   @MainActor package func openToRead(_ name: String?) async throws -> (any RunStore, RunSummary) {
     let store: any RunStore = try await openStore()
-    if let name, let archived = try await ArchivedRun(name, of: store),
-      Caller.sees(archived.summary.kind)
+    if let name, await Caller.sees(archived: name, of: store),
+      let archived = try await ArchivedRun(name, of: store)
     {
       return (archived.store, archived.summary)
     }

@@ -160,10 +160,9 @@ import RunbookSystem
       } catch {
         throw Refusal.invalidValue(error.text)
       }
-      let values = GuestValues(
-        plan: state.plan, given: [.answer(task.step): value], inputs: state.binding.inputs,
-        isLimited: !guest.rights.isFull)
-      if let problem = values.problem { throw Refusal.forbiddenPath(problem) }
+      if let problem = guest.problem(answering: task.step, with: value, in: state) {
+        throw Refusal.forbiddenPath(problem)
+      }
     }
     let edit: PendingEdit? = answer.isYes ? await PendingEdit(undecidedOf: state, in: store) : nil
     if !original, let edit { throw Refusal.edited(edit) }

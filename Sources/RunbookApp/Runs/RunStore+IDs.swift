@@ -21,7 +21,8 @@ extension RunStore {
   /// Like `lookUp`, but the id of an archived run says where that is, and is never taken for the beginning of a longer one.
   package func findToChange(_ name: String?) async throws -> RunSummary {
     guard let name, try await summary(ifAny: name) == nil,
-      let directory = try await archiveDirectory(of: name)
+      let directory = try await archiveDirectory(of: name),
+      await Caller.sees(archived: name, of: self)
     else { return try await lookUp(name) }
     let other: RunSummary? = try? await lookUp(name)
     if let other, !other.id.hasPrefix(name) { return other }

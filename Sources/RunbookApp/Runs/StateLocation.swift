@@ -35,7 +35,7 @@ package struct StateLocation: Sendable {
   package var commands: Commands {
     Commands(
       stateFlags: stateFlags, runbooks: DefaultPlaces.wholeRunbooks,
-      offersShell: !Person.current.isKnown, isRemote: Caller.current != nil)
+      offersShell: !Person.current.isKnown, remote: Caller.reader)
   }
   package var stateFlags: [String] {
     if let caller = Caller.current {

@@ -81,6 +81,7 @@ extension RunSummary {
   package var mayGoOnByItself: Bool {
     switch state {
     case .stopped(.queued), .stopped(.deferred): true
+    case .stopped(.answered): Caller.current != nil && SystemClock.wall < lastEvent + 60_000
     case .interrupted: owner?.machine != nil || SystemClock().now() < lastEvent + 60_000
     default: owner != nil
     }

@@ -42,6 +42,31 @@ package struct CredentialMask {
     return value.replacing(#/(:\/\/[^\/?# \n:]*:)[^\/?# \n]*@/#) { "\($0.1)\(Self.hidden)@" }
   }
 
+  /// For the defaults of a runbook's inputs.
+  package init(defaultsOf plan: Plan) {
+    let defaults: [String: Value] = plan.inputs.reduce(into: [:]) { $0[$1.name] = $1.defaultValue }
+    self.init(plan, Binding(hosts: [], groups: [:], inputs: defaults))
+  }
+
+  /// The value, or its masked text.
+  package func callAsFunction(_ value: Value) -> Value {
+    switch value {
+    case .string(let text): .string(self(text))
+    case .list(let items): .list(items.map { self($0) })
+    default: value
+    }
+  }
+
+  /// A longer text, such as a runbook's source.
+  func scrub(_ text: String) -> String {
+    Self()(confidential.reduce(text) { $0.replacing($1, with: self($1)) })
+  }
+
+  /// Whether a value has been copied from a screen, with its mask.
+  package static func isMasked(_ value: String) -> Bool {
+    value == hidden || value.contains("://") && (value.contains(":\(hidden)@") || value.hasSuffix("/" + hidden))
+  }
+
   private static func isUsedBySteps(_ name: String, _ plan: Plan, _ binding: Binding) -> Bool {
     let index = PlanIndex(plan)
     let facets = StepFacets(plan: plan, binding: binding, index: index)
@@ -61,7 +86,7 @@ extension PlanDifference.Part {
 
 extension Adoption {
   /// Without the receivers and the commands of secrets that an environment has put into the plan, and without private
-  /// files. Whoever may read a run's events has no access to those, or to the service's configuration.
+  /// files or credentials. Whoever may read a run's events has no access to those, or to the service's configuration.
   package var withoutConfiguration: Adoption {
     func isOfRunbook(_ secret: SecretDeclaration) -> Bool {
       if case .command(let code) = secret.source { sources[code.origin.file] != nil } else { true }
@@ -69,8 +94,12 @@ extension Adoption {
     var shown = withoutPrivateContent
     shown.plan.secrets = shown.plan.secrets.filter(isOfRunbook)
     shown.plan.receivers = shown.plan.receivers?.filter {
-      sources[$0.origin.file] != nil && $0.secrets.allSatisfy(isOfRunbook)
+      sources[$0.origin.file] != nil && $0.secrets.allSatisfy(isOfRunbook) && !$0.address.source.contains("/")
     }
+    let (mask, usual) = (CredentialMask(plan, binding), CredentialMask(defaultsOf: plan))
+    shown.binding.inputs = binding.inputs.mapValues { mask($0) }
+    for index in plan.inputs.indices { shown.plan.inputs[index].defaultValue = plan.inputs[index].defaultValue.map { usual($0) } }
+    shown.sources = shown.sources.mapValues(usual.scrub)
     return shown
   }
 }

@@ -49,9 +49,10 @@ extension Commands {
     case .resume: resume(state)
     case .resumeOnAllHosts: resume(run)
     case .resumeOverriding(let safeguards): resume(state, Safeguard.flag(safeguards))
-    case .resumeTrustingHostKeys: resume(state, " --accept-new-host-keys")
+    case .resumeTrustingHostKeys: onServer { $0.resume(state, " --accept-new-host-keys") }
     case .resumeAdopting: resume(state, " --adopt")
     case .resumeWithout(let hosts): resume(state, Self.without(hosts))
+    case .resumeAnswering(let step) where remote?.mayResume(state) == false: reply(to: step, in: state)
     case .resumeAnswering(let step): resume(state, Self.answer(to: step, in: state))
     case .resumeCopy(let place): Commands(stateFlags: ["--state", place]).resume(run)
     case .rerun(let names), .actAgain(let names): resume(state, flags("--rerun", names))
@@ -68,7 +69,7 @@ extension Commands {
     case .approve(let step): reply(to: step, in: state)
     case .deny(let step): deny(run, state.commandName(of: TaskID(step)))
     case .startAgain(let hosts): beginAnew(state, on: hosts)
-    case .unlock(let holder): completing("reprise unlock \(holder) --hosts-of \(run)")
+    case .unlock(let holder): onServer { $0.completing("reprise unlock \(holder) --hosts-of \(run)") }
     case .cancel: cancel(run)
     case .close: close(run)
     case .cleanUp: gc()

@@ -13,20 +13,20 @@ package struct Commands: Hashable, Sendable {
   private let runbooks: String?
   /// The reader works under their own account. A guest gets no shell on the hosts.
   private let offersShell: Bool
-  /// The reader types the commands on another machine. They know runbooks by name, and none of the server's paths or credentials.
-  private let isRemote: Bool
+  let remote: RemoteReader?
+  private var isRemote: Bool { remote != nil }
 
   /// The flags are command-line words, not yet quoted.
   package init(
     stateFlags: [String] = [], hostFlags: [String] = [], runFlags: [String]? = nil,
-    runbooks: String? = nil, offersShell: Bool = false, isRemote: Bool = false
+    runbooks: String? = nil, offersShell: Bool = false, remote: RemoteReader? = nil
   ) {
-    self.isRemote = isRemote
+    self.remote = remote
     self.offersShell = offersShell
     self.runbooks = runbooks
     self.stateFlags = stateFlags.map { " " + Self.quoted($0) }.joined()
-    self.hostFlags = isRemote ? "" : hostFlags.map { " " + Self.quoted($0) }.joined()
-    self.runFlags = isRemote ? "" : (runFlags ?? hostFlags).map { " " + Self.quoted($0) }.joined()
+    self.hostFlags = remote != nil ? "" : hostFlags.map { " " + Self.quoted($0) }.joined()
+    self.runFlags = remote != nil ? "" : (runFlags ?? hostFlags).map { " " + Self.quoted($0) }.joined()
   }
 
   /// The command for a new run of the same runbook, with the same inputs and options.
@@ -75,18 +75,28 @@ package struct Commands: Hashable, Sendable {
   /// - Parameter command: the code of an `exec`.
   private func line(starting words: [String], like state: RunState, on hosts: [String]?, command: String?) -> String {
     var words = words
-    if let inventory = state.description?.inventory, state.identity.environment == nil, !isRemote { words += ["--inventory", inventory] }
+    // Through the server it would run another file, or on other hosts.
+    let isForServer: Bool = remote?.canRepeat(state) == true && command == nil
+    if state.identity.environment == nil, !isForServer {
+      words += (state.description?.inventory ?? remote?.declaredInventory(of: state)).map { ["--inventory", $0] } ?? []
+    }
     let limit = hosts.map { $0.isEmpty ? [] : [$0.joined(separator: ",")] } ?? state.description?.limit ?? []
     if command == nil { words += limit.flatMap { ["--limit", $0] } }
     // If this process got no connection options, use those stored with the run.
-    if runFlags.isEmpty, !isRemote { words += state.description?.connection ?? [] }
-    return Self.line(["reprise", command == nil ? "run" : "exec"] + words) + stateFlags + runFlags
-      + (command.map { " -- " + Self.quoted($0) } ?? "")
+    if runFlags.isEmpty, !isForServer { words += state.description?.connection ?? [] }
+    let start: String = Self.line(["reprise", command == nil ? "run" : "exec"] + words)
+    let code: String = command.map { " -- " + Self.quoted($0) } ?? ""
+    return isForServer ? start + stateFlags : onServer { start + $0.stateFlags + $0.runFlags + code }
+  }
+
+  /// A command that a remote reader can't give from where they are.
+  func onServer(_ command: (Commands) -> String) -> String {
+    isRemote ? command(Commands()) + "  # on the server" : command(self)
   }
 
   /// The runbook's name if that is enough to find it; otherwise its full path, which works from anywhere.
   private func file(of state: RunState) -> String {
-    if isRemote { return state.identity.name }
+    if remote?.canRepeat(state) == true { return state.identity.name }
     let file = state.plan.origin.file
     guard let directory = state.description?.directory,
       file != "runbooks/\(state.plan.name).runbook" || ![nil, directory].contains(runbooks),
@@ -130,7 +140,7 @@ package struct Commands: Hashable, Sendable {
 
   package func close(_ run: String) -> String { "reprise close \(run)" + stateFlags + hostFlags }
 
-  package func gc() -> String { "reprise gc" + stateFlags + hostFlags }
+  package func gc() -> String { onServer { "reprise gc" + $0.stateFlags + $0.hostFlags } }
 
   package func stop(_ run: String) -> String { "reprise stop \(run)" + stateFlags }
 
@@ -154,7 +164,7 @@ package struct Commands: Hashable, Sendable {
   }
 
   package func purge(_ run: String) -> String {
-    "reprise stash \(run) --purge --yes" + stateFlags
+    onServer { "reprise stash \(run) --purge --yes" + $0.stateFlags }
   }
 
   package func logs(_ run: String, _ task: String) -> String {
@@ -170,6 +180,7 @@ package struct Commands: Hashable, Sendable {
 
   package func show(_ run: String) -> String { "reprise show \(run)" + stateFlags }
   package func history(_ run: String) -> String { "reprise history \(run)" + stateFlags }
+  package func list(_ runbook: String) -> String { "reprise list \(Self.quoted(runbook))" + (isRemote ? stateFlags : "") }
   package func runs() -> String { "reprise runs" + stateFlags }
 }
 

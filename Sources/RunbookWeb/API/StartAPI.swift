@@ -19,7 +19,7 @@ import RunbookReport
   private func list(_ visit: Visit) throws -> Response {
     try Paging(visit).page(of: launcher.catalog.names(for: visit.guest, role: .view)) { name in
       let (directory, file) = try RunbookDirectory.find(name, in: launcher.runbooks.path)
-      var listing = RunbookListing(name, file, try directory.compile(file))
+      var listing = RunbookListing(name, file, try directory.compile(file), isForGuest: true)
       listing.environments =
         launcher.catalog.identities(of: name, for: visit.guest, role: .view).compactMap(
           \.environment

@@ -61,6 +61,9 @@ extension PresetAnswer {
     }
     guard state.mayAnswerHere(step.path) else { throw .mayNotAnswer(step.path, state) }
     try step.askedValue?.check(answer: text)
+    for step in state.index.steps where step.askedValue?.name == name {
+      try Caller.admit(answer: text, to: step, of: state)
+    }
   }
 }
 

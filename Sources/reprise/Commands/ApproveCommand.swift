@@ -68,13 +68,14 @@ struct ApproveCommand: Command {
       throw CommandError.mayNotAnswer(asked.path, state)
     }
     if let owner = summary.owner, owner.isStopped { throw summary.isOwned(by: owner) }
-    if let wanted = state.index.step(asked.path)?.askedValue, !deny {
+    if let asking = state.index.step(asked.path), let wanted = asking.askedValue, !deny {
       guard let value else {
         throw CommandError.usage(
           "`\(step)` asks for a value",
           help: "`\(common.commands.reply(to: asked.path, in: state))`")
       }
       try wanted.check(answer: value)
+      try Caller.admit(answer: value, to: asking, of: state)
     } else if value != nil {
       throw CommandError.usage("`\(step)` does not ask for a value", help: "remove --value")
     }
@@ -208,6 +209,11 @@ struct ApproveCommand: Command {
     let (output, style): (Output, Style) =
       json ? (.error, common.errorStyle) : (.standard, common.style)
     if try await store.summary(of: summary.id).state == .stopped(.answered) {
+      if Caller.current != nil {
+        let lead: Line = Line("The server continues run \(summary.id) in ten seconds. To watch it:  ")
+        output.write(lead.ending(with: common.commands.logs(summary.id, "--follow")).rendered(style))
+        return .done
+      }
       output.write("If `reprise serve` or `standby` is running, it continues the run in ten seconds.\n")
     }
     output.write(lines.rendered(style))

@@ -111,6 +111,6 @@ struct CancelCommand: Command {
   }
 
   private var commands: Commands {
-    Commands(stateFlags: common.location.stateFlags, hostFlags: hosts.flags, isRemote: Caller.current != nil)
+    Commands(stateFlags: common.location.stateFlags, hostFlags: hosts.flags, remote: Caller.reader)
   }
 }

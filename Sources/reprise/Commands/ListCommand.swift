@@ -74,7 +74,7 @@ struct ListCommand: Command {
   private func tell(_ runbook: String, column: Int) throws(CommandError) {
     let (directory, file) = try RunbookDirectory.find(runbook, in: place.directory)
     let result = try directory.compile(file)
-    var listing: RunbookListing = RunbookListing(runbook, file, result)
+    var listing: RunbookListing = RunbookListing(runbook, file, result, isForGuest: Caller.current != nil)
     listing.environments = Caller.environments(of: runbook)
     Output.standard.write(
       json
@@ -97,11 +97,11 @@ private enum RunbookList {
     guard let plan = result.plan else {
       let count = result.diagnostics.count(where: \.isError)
       head.append(
-        "has \(Words.count(count, "error")): reprise check \(Commands.quoted(file))", .bad)
+        "has \(Words.count(count, "error")): reprise check \(Commands.quoted(file))" + (Caller.current == nil ? "" : "  # on the server"), .bad)
       return [head]
     }
     head.append(plan.title ?? firstLine(plan.documentation))
-    return [head] + (withInputs ? plan.inputs : []).map { line($0, column: column + 2) }
+    return [head] + (withInputs ? plan.inputs(forGuest: Caller.current != nil) : []).map { line($0, column: column + 2) }
   }
 
   private static func line(_ input: InputDeclaration, column: Int) -> Line {

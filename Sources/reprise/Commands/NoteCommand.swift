@@ -26,6 +26,8 @@ struct NoteCommand: Command {
     guard let note = Remark(text.joined(separator: " ")) else {
       throw CommandError.usage("a note must have \(Remark.rule)", help: "link to a longer text")
     }
+    // A guest only reads archives.
+    if Caller.current != nil { _ = try await common.location.openStore().findToChange(run) }
     let (store, summary) = try await common.location.openToRead(run)
     let state: RunState = try await store.state(of: summary.id)
     guard Role.allowsNotes(Set(Role.allCases.filter { Caller.has($0, on: state) })) else {

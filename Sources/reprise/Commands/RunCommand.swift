@@ -89,7 +89,8 @@ struct RunCommand: Command {
     do {
       var command = self
       command.chosen = try chosen.forCaller(driving)
-      if place != nil { try chosen.requireForce(for: "--for") }
+      if place != nil { try chosen.require(.force, for: "--for") }
+      if pause.isGiven { try chosen.require(.operate, for: "--pause") }
       return try await command.startOnce()
     } catch {
       await record(CommandError(error))
@@ -136,7 +137,7 @@ struct RunCommand: Command {
     if !isRepeated { manner.output.write(earlier.notice(manner.commands).rendered(manner.style)) }
     let separate: [Line] = earlier.last.flatMap { $0.isOver || wait ? nil : [Line("Starting a new run, separate from \($0.id).")] } ?? []
     let shared = common.location.hostsOfState(among: binding.hosts)
-    if !shared.isEmpty {
+    if !shared.isEmpty, Caller.current == nil {
       Output.error.write(
         "This run works on \(Words.list(shared)), which stores its state. To keep the state elsewhere:  "
           + "reprise run \(loaded.plan.name) --state DIR\n")
@@ -184,7 +185,7 @@ struct RunCommand: Command {
     switch Terminal.answer(to: choices, on: manner.output) {
     case "r" where mayGoOn: return try await goOn(with: collision.other.runID)
     case "another":
-      try chosen.requireForce(for: "a run beside another")
+      try chosen.require(.force, for: "a run beside another")
       var again = self
       again.chosen.override.given.append(Safeguard.overlap.rawValue)
       return try await again.start(with: key)

@@ -13,8 +13,8 @@ extension ChosenRunbook {
     guard let inputs = try Caller.inputs(for: identity, given: { try given.values(for: $0) }) else {
       return self
     }
-    if !override.given.isEmpty { try requireForce(for: "--override") }
-    if driving.limitsOutput { try requireForce(for: "--output-limit") }
+    if !override.given.isEmpty { try require(.force, for: "--override") }
+    if driving.limitsOutput { try require(.force, for: "--output-limit") }
     var chosen: ChosenRunbook = self
     chosen.given.inputs = inputs.map { "\($0)=\($1)" }.sorted()
     chosen.given.inventory = environment.name == nil ? Caller.current?.inventory : nil
@@ -22,8 +22,8 @@ extension ChosenRunbook {
     return chosen
   }
 
-  func requireForce(for deed: String) throws(CommandError) {
-    if !Caller.has(.force, for: identity) { throw .lacks(.force, to: deed) }
+  func require(_ role: Role, for deed: String) throws(CommandError) {
+    if !Caller.has(role, for: identity) { throw .lacks(role, to: deed) }
   }
 }
 

@@ -58,7 +58,7 @@ enum RemoteOptions {
     guard let other = options.first(where: { !allowed.contains($0) }) else { return }
     throw .usage(
       "\(other) does not work through a server",
-      help: "leave it out: the server uses its own runbooks, inventories, logins and state")
+      help: "the server uses its own runbooks, inventories, logins and state. To use others, run the command there")
   }
 
   /// Those that the server adds, as it does for the page.

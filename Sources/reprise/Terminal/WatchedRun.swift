@@ -35,7 +35,7 @@ import Synchronization
     var commands: Commands {
       Commands(
         stateFlags: common.location.stateFlags, hostFlags: hosts.kept == kept ? [] : hosts.flags,
-        runFlags: hosts.flags, runbooks: DefaultPlaces.wholeRunbooks, isRemote: Caller.current != nil)
+        runFlags: hosts.flags, runbooks: DefaultPlaces.wholeRunbooks, remote: Caller.reader)
     }
     /// A copy with missing connection options filled in from the run.
     func knowing(_ run: RunDescription?) -> Manner {
@@ -260,8 +260,8 @@ import Synchronization
         }
         return
       }
-      if let asked {
-        guard let problem = Self.problem(with: text, for: asked) else {
+      if asked != nil, let step = state.index.step(question.step) {
+        guard let problem = Self.problem(with: text, for: step, of: state) else {
           approve(.confirm(question, by: person, comment: text, wording: wording))
           return
         }
@@ -282,13 +282,18 @@ import Synchronization
     }
   }
 
-  private nonisolated static func problem(with answer: String, for asked: OutputDeclaration)
+  private nonisolated static func problem(with answer: String, for step: Step, of state: RunState)
     -> String?
   {
     do {
-      _ = try asked.parse(answer: answer)
+      _ = try step.askedValue?.parse(answer: answer)
     } catch {
       return "Invalid answer: \(error.text)."
+    }
+    do {
+      try Caller.admit(answer: answer, to: step, of: state)
+    } catch {
+      return "I" + error.sentence(withHelp: false).dropFirst() + "."
     }
     return AnswerDebouncer.terminal.acceptsYes()
       ? nil : "Ignored a line typed within a second of the previous answer."

@@ -41,6 +41,12 @@ final class RemoteKeyboard: Sendable {
         interrupt(by: number)
       }
     }
+    // After Ctrl-Z, the shell has turned the echo on again.
+    watch(DispatchSource.makeSignalSource(signal: SIGCONT)) { [self] in
+      guard state.withLock(\.isHidden) else { return }
+      showTyping()
+      hideTyping()
+    }
     watch(DispatchSource.makeSignalSource(signal: SIGWINCH)) { [self] in
       var input: CallerInput = CallerInput(.resize)
       let size = Terminal.size(.standard)
