@@ -310,6 +310,17 @@ class NotStarted(LaterTest):
         self.place.reprise("resume", run["run"], "--approve=go")
         self.assertEqual(len(self.acted()), 1)
 
+    def test_it_does_not_start_for_a_guest_who_was_removed(self):
+        self.place.write("work", ASK)
+        run = self.queue("work")
+        self.place.environment["REPRISE_TOKEN"] = self.token("bob")
+        self.place.reprise("approve", run["run"], "go")
+        del self.place.environment["REPRISE_TOKEN"]
+        self.place.reprise("invite", "bob", "--remove")
+        self.serve()
+        self.stays_stopped(run, "bob")
+        self.assertEqual(self.acted(), [])
+
     def test_a_newer_run_of_the_runbook_holds_it_up(self):
         self.place.write("release", VERSION + STEPS)
         run = self.queue("release", "--input=version=1")

@@ -10,6 +10,7 @@ from pathlib import Path
 import yaml
 from configured import FROZEN, ConfiguredTest
 from peers import Host
+from remote import end_commands
 from served import REPRISE, ROOT, eventually
 
 # The step `work` lasts while the file `hold` exists, and fails if the file `broken` does.
@@ -69,6 +70,10 @@ class Job:
 
 class RemoteTest(ConfiguredTest):
     """Commands reach the server from a directory without runbooks, state or configuration."""
+
+    def setUp(self):
+        super().setUp()
+        self.addCleanup(end_commands, self.place)
 
     def token(self, name, *options):
         return self.place.reprise("invite", name, "--token", *options).strip()
@@ -174,6 +179,10 @@ class Waiting(PipelineTest):
         self.configure()
         self.deploy(1, "--at=window").exits()
         self.assertEqual(self.acted(), deployed(1))
+
+    def test_a_cancelled_job_takes_its_run_off_the_queue(self):
+        self.deploy(1, "--at=2999-03-01T02:00Z").says("started, by").end(signal.SIGTERM)
+        self.assertEqual(self.states(), ["cancelled"])
 
     def test_a_job_that_ends_while_it_waits_starts_nothing(self):
         first = self.held(1)

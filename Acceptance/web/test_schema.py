@@ -46,7 +46,6 @@ class Schema(ServedTest):
                 "NO_PROXY": "127.0.0.1",
                 "SCHEMATHESIS_HOOKS": str(HERE / "schema_hooks.py"),
                 "PYTHONDONTWRITEBYTECODE": "1",
-                "API": f"{place.url}/api/v1",
                 "TOKENS": " ".join(tokens),
                 "RUN": place.runs()[0]["run"],
             },

@@ -209,7 +209,7 @@ paths:
               type: object
               required: [kind, number]
               properties:
-                kind: {type: string, enum: [line, end, interrupt, resize, leave]}
+                kind: {type: string, enum: [line, end, interrupt, resize, present, leave]}
                 number: {type: integer, description: It counts from 1. One that is not above the last is ignored.}
                 prompts: {type: integer, nullable: true, description: How many prompt frames the caller had got. A line for an earlier one is ignored.}
                 text: {type: string, nullable: true}
@@ -732,7 +732,8 @@ components:
     Frames:
       description: |
         Frames of one byte for the kind, two for the length (high byte first), and that many bytes. The kinds are
-        0 heartbeat, 1 standard output, 2 standard error, 3 prompt, 4 hide typing, 5 show typing and 6 exit status.
+        0 heartbeat, 1 standard output, 2 standard error, 3 prompt, 4 hide typing, 5 show typing, 6 exit status,
+        and 7 a roll call, which the input `present` answers.
         The response may end anywhere, and does after a minute: ask for the rest until you have the exit status.
       content:
         application/octet-stream:

@@ -11,8 +11,7 @@ extension RunSession {
   /// - Returns: false if the operator did not agree.
   /// - Throws: `blackout` while an environment is closed.
   @MainActor package mutating func admit(agrees: ([LaterRun]) -> Bool) async throws -> Bool {
-    if let due = before.deferral.until, SystemClock.wall > due + 1000 * Limits.latenessSeconds {
-      let reason: String = "it could not start at \(ClockText.zoned.dateAndMinute(due))"
+    if let reason = await reasonAgainstDeferredStart() {
       await leave(.blackout(Blackout(safeguards: [], reason: reason)))
       await journal.release()
       return false
@@ -46,6 +45,19 @@ extension RunSession {
     await journal.release()
     if case .closed(let blackout) = obstacle { throw CommandError.blackout(blackout) }
     return false
+  }
+
+  /// Nil also for a run that is not deferred.
+  @MainActor private func reasonAgainstDeferredStart() async -> String? {
+    guard let due = before.deferral.until else { return nil }
+    if SystemClock.wall > due + 1000 * Limits.latenessSeconds {
+      return "it could not start at \(ClockText.zoned.dateAndMinute(due))"
+    }
+    let invitations: Invitations? = try? await InvitationStore(store, state: StateLocation(given: nil).state).read()
+    let people: [String] = before.authors + before.questionsAhead.compactMap { before.answerAhead(to: $0.path)?.by }
+    return people.first { invitations?.isRevoked($0) == true }.map {
+      "\($0), who queued or approved it, is no longer invited"
+    }
   }
 
   @MainActor private func overriddenRuns() async -> [LaterRun] {

@@ -86,6 +86,8 @@ package struct Invitations: Equatable, Sendable {
   /// The invitation of this name, expired or not.
   package func guest(named name: String) -> Guest? { guests.first { $0.name == name } }
 
+  func isRevoked(_ name: String) -> Bool { revoked.contains(name) && guest(named: name) == nil }
+
   /// The name under which a proxy's group is invited.
   package static func name(ofGroup group: String) -> String { "group " + group }
 

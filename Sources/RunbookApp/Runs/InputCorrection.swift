@@ -19,7 +19,7 @@ package struct InputCorrection: Sendable {
 
   /// Whether the run has stopped before its end, or waits at a question.
   package static func applies(to run: RunSummary, _ state: RunState) -> Bool {
-    !run.isOver && state.copiedTo == nil
+    !run.isOver && state.copiedTo == nil && run.dueAt == nil
       && (run.owner == nil || run.owner?.isStopped == false && !state.questions.isEmpty)
   }
 

@@ -6,6 +6,7 @@ import RunbookSystem
 package struct StartTime: Sendable {
   package static let forms: String = "02:00, '2027-03-01 02:00', 2027-03-01T02:00+01:00 or window"
 
+  package let text: String
   /// Nil for the next window.
   private let minute: Int?
   private var midnight: WallTime?
@@ -14,6 +15,7 @@ package struct StartTime: Sendable {
   private var seconds: Int = 0
 
   package init?(argument: String) {
+    text = argument
     guard argument != "window" else {
       minute = nil
       return

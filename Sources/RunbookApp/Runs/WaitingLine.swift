@@ -8,7 +8,7 @@ import RunbookSystem
 /// The line is a setting. A place is a lease, which lapses if its command has died.
 @MainActor package struct WaitingLine {
   private static let name: String = "waiting"
-  private static let leaseMilliseconds: Int = 20_000
+  private static let leaseMilliseconds: Int = 8000
 
   private let store: any RunStore
   private let subject: String

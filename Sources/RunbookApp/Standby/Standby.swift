@@ -117,9 +117,11 @@ import Synchronization
   private func takeUp() async throws {
     guard atWork.count < atMost else { return }
     var firstProblem: (any Error)?
-    for run in try await store.openRuns() where atWork[run.id] == nil && run.owner == nil {
+    let open: [RunSummary] = try await store.openRuns()
+    for (position, run) in open.enumerated() where atWork[run.id] == nil && run.owner == nil {
       guard atWork.count < atMost else { break }
       do {
+        if try await waitsForTurn(run, after: open[..<position]) { continue }
         try await takeUp(run)
       } catch {
         // Unless the whole database is unavailable, one run must not hold up the others.
@@ -128,6 +130,16 @@ import Synchronization
       }
     }
     if let firstProblem { throw firstProblem }
+  }
+
+  /// Deferred runs of one runbook start in the order in which they were queued, so that an older version never follows a newer one.
+  private func waitsForTurn(_ run: RunSummary, after earlier: ArraySlice<RunSummary>) async throws -> Bool {
+    guard let due = run.dueAt, due <= SystemClock.wall else { return false }
+    for other in earlier where other.identity == run.identity {
+      if let time = other.dueAt, time <= SystemClock.wall { return true }
+      if other.owner != nil, try await store.state(of: other.id).laterRunsConsent.wasDeferred { return true }
+    }
+    return false
   }
 
   private func takeUp(_ run: RunSummary) async throws {

@@ -536,7 +536,7 @@ package struct ClosingText {
       DurationText.of(max(0, end.milliseconds - (start ?? now).milliseconds - idle))
     }
     let whole = since(state.startedAt ?? state.owner.since, but: state.idle)
-    let isResumed = state.owner.epoch > 1 && state.outcome != .rolledBack
+    let isResumed = state.owner.epoch > (state.laterRunsConsent.wasDeferred ? 2 : 1) && state.outcome != .rolledBack
     return isResumed ? whole + " (\(since(state.owner.since)) since resuming)" : whole
   }
 

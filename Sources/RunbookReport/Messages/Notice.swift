@@ -72,6 +72,7 @@ package struct Notices: Sendable {
   package mutating func take(_ fact: Fact) {
     let denied = state.owner.denied?.task
     if case .ownerTook = fact.event, took > 0, !isLeft { deaths.append(death) }
+    let wasDeferred: Bool = state.deferral.until != nil
     state.apply(fact)
     event += 1
     let isWish = hasJustOpened
@@ -85,7 +86,8 @@ package struct Notices: Sendable {
       guard lastOutage != nil, state.owner.awaited.isEmpty else { break }
       lastOutage = nil
       tell(.continues, "▶ running again" + Words.without(state.namesLeftBehind), fact)
-    case .ownerTook:
+    case .ownerTook(_, _, _, _, let isStandby):
+      if wasDeferred, isStandby { tell(.begins, "▶ its time has come", fact) }
       lastOutage = nil
       hasJustOpened = true
       onlyAnswers = true
@@ -116,8 +118,9 @@ package struct Notices: Sendable {
       case .waitingForPerson, .queued, .answered, .rewound, .superseded: break
       case .detached where onlyAnswered: break
       case .deferred:
+        all.removeAll { $0.kind == .begins }
         let open: [String] = state.questionsAhead.map(\.path)
-        tell(.waits, ReportWords(.en).stop(reason) + (open.isEmpty ? "" : " · to approve beforehand: " + Words.list(open)), fact)
+        tell(.waits, ReportWords(.en).stop(reason) + ", by \(state.owner.name)" + (open.isEmpty ? "" : " · to approve beforehand: " + Words.list(open)), fact)
       case .detached, .inDoubt, .denied, .drifted, .hostUnreachable, .stateUnusable, .lockHeld,
         .lacking, .copied, .blackout:
         tell(.stops, ReportWords(.en).status(nil, reason) + pending(RunSituation(asJournaled: state)), fact, trouble: Self.trouble(reason))
@@ -168,7 +171,7 @@ package struct Notices: Sendable {
 
   /// Announces a question that opens with this event, that is, once all checks before it hold.
   private mutating func ask(_ path: StepPath, _ fact: Fact) {
-    guard let step = state.index.step(path), step.question != nil else { return }
+    guard let step = state.index.step(path), step.question != nil, state.answerAhead(to: path) == nil else { return }
     let new = state.questions.filter { $0.step == path && !asked.contains($0) }
     guard let first = new.first else { return }
     asked.formUnion(new)

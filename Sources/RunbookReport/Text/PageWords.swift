@@ -72,7 +72,8 @@ extension ReportWords {
   }
 
   func stopped(_ reason: StopReason) -> String {
-    self("stopped: " + FailureWords.of(reason), "arrêt : " + stop(reason))
+    if case .deferred = reason { return stop(reason) }
+    return self("stopped: " + FailureWords.of(reason), "arrêt : " + stop(reason))
   }
 
   func ended(_ outcome: RunOutcome) -> String {

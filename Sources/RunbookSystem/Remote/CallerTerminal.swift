@@ -35,6 +35,8 @@ package final class CallerTerminal: Sendable {
     var width: UInt16 = 0
     var height: UInt16 = 0
     var isPresent: UInt16 = 1
+    /// How many roll calls the caller has answered.
+    var signs: UInt16 = 0
   }
 
   private static let own: AtomicLazyReference<CallerTerminal> = AtomicLazyReference()
@@ -59,8 +61,16 @@ package final class CallerTerminal: Sendable {
     _ = own.storeIfNil(CallerTerminal(description ?? Description()))
   }
 
-  /// Whether the caller has a connection now.
+  /// Whether the caller has a connection now. One that has just died may still seem to.
   package var isPresent: Bool { news.isPresent == 1 }
+
+  /// Whether the caller answers within five seconds. Blocks the calling thread.
+  package func answersRollCall() -> Bool {
+    let (before, patience): (UInt16, Deadline) = (news.signs, Deadline(after: .seconds(5)))
+    send(.rollCall)
+    while news.signs == before, !patience.hasPassed { poll(nil, 0, 10) }
+    return news.signs != before
+  }
 
   var size: (width: Int, height: Int) {
     let news: News = news

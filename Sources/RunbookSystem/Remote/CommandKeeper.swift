@@ -99,6 +99,7 @@ package struct CommandKeeper {
       readErrors()
       (frames, errors) = (-1, -1)
       let status: Int32 = command.reap(by: Deadline(after: .seconds(60))) ?? 128 + SIGKILL
+      unread.isComplete = true
       return unread.append(.exit, [UInt8(truncatingIfNeeded: status)])
     }
     partial += bytes
@@ -124,6 +125,9 @@ package struct CommandKeeper {
     case .leave: patience = Deadline(after: .zero)
     // The process has been reaped, and another may have its id.
     case _ where frames < 0: break
+    case .present:
+      news.signs &+= 1
+      tell()
     case .interrupt: kill(command.pid, SIGINT)
     case .resize:
       (news.width, news.height) = (input.width ?? 0, input.height ?? 0)

@@ -13,6 +13,8 @@ package struct Frame: Equatable, Sendable {
     case showTyping = 5
     /// Its one byte is the exit status.
     case exit = 6
+    /// The caller is to answer with `present`.
+    case rollCall = 7
   }
 
   package static let mostBytes: Int = 0xFFFF
@@ -54,6 +56,8 @@ package struct CallerInput: Codable, Sendable {
     /// Ctrl-C, SIGTERM or SIGHUP.
     case interrupt
     case resize
+    /// The answer to a `rollCall`.
+    case present
     /// The caller needs no more output.
     case leave
   }

@@ -17,6 +17,8 @@ struct UnreadFrames {
   /// The position of the first of them.
   private var start: Int = 0
   private var follower: Follower?
+  /// The command has ended, so no frame follows.
+  var isComplete: Bool = false
 
   var isFull: Bool { bytes.count >= Limits.unreadBytes }
   var isFollowed: Bool { follower != nil }
@@ -58,7 +60,8 @@ struct UnreadFrames {
       now.heartbeat = Deadline(after: .seconds(5))
     }
     follower = now
-    if now.position >= now.lastPosition || now.end.hasPassed { hangUp() }
+    let hasAll: Bool = isComplete && now.position == start + bytes.count
+    if hasAll || now.position >= now.lastPosition || now.end.hasPassed { hangUp() }
   }
 
   mutating func hangUp() {

@@ -82,8 +82,12 @@ struct ApproveCommand: Command {
     let edit: PendingEdit? = deny ? nil : await PendingEdit(undecidedOf: state, in: store)
     if !original, let edit {
       let stop = summary.owner == nil ? "" : common.commands.stop(summary.id) + " && "
+      let review: [Line] =
+        summary.dueAt == nil
+        ? Line("To review the edit, and choose:  ").ending(with: stop + common.commands.resume(state))
+        : Line("For the edit, cancel this run and queue another:  ").ending(with: common.commands.cancel(summary.id))
       let lines =
-        edit.lines(common.commands) + [Line("Nothing was approved.")] + Line("To review the edit, and choose:  ").ending(with: stop + common.commands.resume(state))
+        edit.lines(common.commands) + [Line("Nothing was approved.")] + review
         + Line("To approve the original:  ").ending(with: Commands.line(common.typedCommand + ["--original"]))
       Output.error.write(lines.rendered(common.errorStyle))
       return .stopped

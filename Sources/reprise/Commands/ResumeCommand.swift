@@ -95,7 +95,7 @@ struct ResumeCommand: Command {
     // The runbook's name may have been meant for the run before it.
     if let due = summary.dueAt, SystemClock.wall < due {
       throw CommandError.usage(
-        "run \(summary.id) starts by itself at \(ClockText.local.dateAndMinute(due))",
+        "run \(summary.id) starts by itself at \(ClockText.local.withOffset.dateAndMinute(due))",
         help: "to start it now: `\(manner.commands.cancel(summary.id)) && \(manner.commands.resume(summary.id))`")
     }
     if let record = summary.notStarted {

@@ -73,7 +73,7 @@ struct RollbackCommand: Command {
     }
     if let due = summary.dueAt {
       throw CommandError.usage(
-        "run \(summary.id) starts at \(ClockText.local.dateAndMinute(due)), so there is nothing to undo yet",
+        "run \(summary.id) starts at \(ClockText.local.withOffset.dateAndMinute(due)), so there is nothing to undo yet",
         help: "to cancel it: `\(manner.commands.cancel(summary.id))`. `\(manner.commands.runs())` lists the earlier runs")
     }
     if let record = summary.notStarted {

@@ -36,14 +36,15 @@ extension RunCommand {
     return StartKey(
       key: [Person.current.name, "command", chosen.name, chosen.environment.name ?? "", text],
       request: try chosen.given.values(for: declared).map { "\($0)=\($1)" }.sorted()
-        + chosen.limit.words.map { "--limit=" + $0 } + chosen.steps.selection.arguments)
+        + chosen.limit.words.map { "--limit=" + $0 } + chosen.steps.selection.arguments
+        + (at.map { ["--at=" + $0.text] } ?? []))
   }
 
   @MainActor private func run(of key: StartKey, in store: any RunStore) async throws -> String? {
     guard let run = try await key.run(in: store) else { return nil }
     guard run.isSame else {
       throw CommandError.usage(
-        "this key has started run \(run.id), with other inputs, hosts or steps",
+        "this key has started run \(run.id), with other inputs, hosts, steps or time",
         help: "nothing was started. Give each build a key of its own")
     }
     return run.id
@@ -56,11 +57,36 @@ extension RunCommand {
   {
     if !isNew { say("This key has started run \(id) before, so no other is started.") }
     let followed: FollowedRun = FollowedRun(store: store, id: id, manner: manner)
-    let (run, isTakenOver) = try await followed.follow(waitsForStart: wait)
+    guard let (run, isTakenOver) = try await followed.follow(waitsForStart: wait) else {
+      return try await giveUp(id, in: store)
+    }
     guard !isTakenOver, !isNew, goesOn(after: run.state),
       Caller.has(.operate, on: try await store.state(of: id))
-    else { return try await RunningRun(store: store, summary: run, manner: manner).result() }
+    else {
+      let status: ExitStatus = try await RunningRun(store: store, summary: run, manner: manner).result()
+      // A rollback that somebody has asked for is their success, and no deployment.
+      return run.state == .ended(.rolledBack) ? .failed : status
+    }
     return try await outlastHostLocks(of: id, in: store, after: goOn(with: id, isOwn: true))
+  }
+
+  /// A job that is cancelled leaves nothing that goes on by itself, whichever process has its run.
+  @MainActor private func giveUp(_ id: String, in store: any RunStore) async throws -> ExitStatus {
+    let run: RunSummary = try await store.summary(of: id)
+    guard Caller.has(.operate, on: try await store.state(of: id)) else {
+      say("Run \(id) goes on, since stopping it needs the role `operate`.")
+      return .stopped
+    }
+    if run.owner == nil {
+      var command: CancelCommand = try CancelCommand.parse([id])
+      (command.hosts, command.common, command.json) = (chosen.hosts, common, json)
+      _ = try await command.execute()
+    } else {
+      var command: StopCommand = try StopCommand.parse([id])
+      (command.common, command.json) = (common, json)
+      _ = try await command.execute()
+    }
+    return .stopped
   }
 
   /// Whether only the command or a connection has gone wrong, and nothing about the run has to be decided.
@@ -99,6 +125,10 @@ extension RunCommand {
       guard try await line.stand() == 0 else {
         mention("Waiting for an earlier command that waits to run \(chosen.name).")
         try await Task.sleep(for: .seconds(1))
+        continue
+      }
+      if said != nil, let caller = CallerTerminal.current, await !blocking({ caller.answersRollCall() }) {
+        await line.leave()
         continue
       }
       let keeper: Task<Void, any Error> = Task {
@@ -144,10 +174,10 @@ extension RunCommand {
     }
   }
 
-  /// Returns after half a minute anyway, since a run may also give way before its end.
+  /// Returns after a while anyway: a run may give way before its end, and only a host knows when the action of a detached one has ended.
   @MainActor private func awaitEnd(of run: String, in store: any RunStore) async throws {
-    let deadline: Deadline = Deadline(after: .seconds(30))
     let first: RunSummary = try await store.summary(of: run)
+    let deadline: Deadline = Deadline(after: .seconds(first.owner == nil ? 5 : 30))
     var now: RunSummary = first
     repeat {
       try await Task.sleep(for: .milliseconds(250))

@@ -58,7 +58,7 @@ struct StopCommand: Command {
     }
     if let due = after.dueAt {
       return Line(
-        "Run \(after.id) has no process to stop, and still starts at \(ClockText.local.dateAndMinute(due)). Use:  "
+        "Run \(after.id) has no process to stop, and still starts at \(ClockText.local.withOffset.dateAndMinute(due)). Use:  "
       )
       .ending(with: common.commands.cancel(after.id))
     }

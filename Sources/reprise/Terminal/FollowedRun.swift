@@ -3,6 +3,7 @@ import RunbookCore
 import RunbookEngine
 import RunbookReport
 import RunbookSystem
+import Synchronization
 
 /// Shows a run that this process does not drive, from its first event, as lines or as JSON.
 @MainActor struct FollowedRun {
@@ -10,11 +11,20 @@ import RunbookSystem
   let id: String
   let manner: WatchedRun.Manner
 
-  /// Returns once no process drives the run.
+  /// Returns once no process drives the run, or nil after Ctrl-C or SIGTERM.
   ///
   /// - Parameter waitsForStart: a queued run is followed until it has been driven.
   /// - Returns: the run, and whether another person has stopped it or acted with it. An answer does not count.
-  func follow(waitsForStart: Bool) async throws -> (run: RunSummary, isTakenOver: Bool) {
+  func follow(waitsForStart: Bool) async throws -> (run: RunSummary, isTakenOver: Bool)? {
+    let isInterrupted: Mutex<Bool> = Mutex(false)
+    let interruptions: Interruptions = Interruptions(lastWord: manner.commands.show(id), farewell: nil) {
+      isInterrupted.withLock { $0 = true }
+    }
+    interruptions.start(screen: nil)
+    defer {
+      interruptions.stop()
+      interruptions.restoreSignals()
+    }
     let source: RunSource = try await store.source(of: id)
     let log: PlainLog = PlainLog(
       state: RunState(plan: source.plan, binding: source.binding), clock: .local,
@@ -34,7 +44,8 @@ import RunbookSystem
         switch stored.fact.event {
         case .ownerTook(_, _, let name, _, let isStandby):
           isOthers = !isStandby && !name.hasPrefix(Person.current.name + "@")
-        case .stopRequested, .cancelRequested, .rollbackStarted(Instance("")): isTakenOver = true
+        case .stopRequested(let name): if name != Person.current.signature { isTakenOver = true }
+        case .cancelRequested, .rollbackStarted(Instance("")): isTakenOver = true
         case .attemptStarted(let task, let attempt):
           tasks[attempt.key] = task
           if isOthers { isTakenOver = true }
@@ -54,6 +65,7 @@ import RunbookSystem
       guard page.isEmpty else { continue }
       let isQueued: Bool = run.dueAt != nil || run.state == .stopped(.queued)
       if run.owner == nil, !isQueued || !waitsForStart { return (run, isTakenOver) }
+      if isInterrupted.withLock(\.self) { return nil }
       try await Task.sleep(for: .milliseconds(200))
     }
   }

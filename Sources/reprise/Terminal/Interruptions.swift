@@ -41,14 +41,14 @@ final class Interruptions: Sendable {
     self.detach = detach
   }
 
-  func start(screen: Screen) {
+  func start(screen: Screen?) {
     for number in [SIGINT, SIGTERM, SIGHUP] {
       if isIgnored(number) { continue }
       if number == SIGHUP { hangsUp.withLock { $0 = true } }
       watch(number) { [self] in interrupt(isByCaller: number == SIGINT) }
     }
     watch(SIGWINCH) { [self] in
-      if case .driven = stage.withLock(\.self) { screen.show(.resized) }
+      if case .driven = stage.withLock(\.self) { screen?.show(.resized) }
     }
   }
 

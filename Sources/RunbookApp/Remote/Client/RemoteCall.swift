@@ -100,6 +100,7 @@ package struct RemoteCall {
     case .prompt?: keyboard.prompt()
     case .hideTyping?: keyboard.hideTyping()
     case .showTyping?: keyboard.showTyping()
+    case .rollCall?: keyboard.send(CallerInput(.present))
     case .exit?: status = Int32(frame.bytes.first ?? 1)
     case .heartbeat?, nil: break
     }

@@ -121,7 +121,7 @@ final class RemoteKeyboard: Sendable {
     while true { pause() }
   }
 
-  private func send(_ input: CallerInput) {
+  func send(_ input: CallerInput) {
     sending.async { [self] in
       var input: CallerInput = input
       input.number = state.withLock { state in

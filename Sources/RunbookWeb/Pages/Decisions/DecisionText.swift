@@ -19,6 +19,13 @@ struct DecisionText {
             "Starts nothing new. Running actions continue on their hosts, and you can resume later.",
             "Ne lance plus rien. Les actions en cours continuent, et l'exécution peut reprendre.")
         )
+      case .cancel where view.summary.dueAt != nil:
+        (
+          words("Cancel the run", "Annuler l'exécution"),
+          words(
+            "Takes it off the queue. Resume it afterwards to start it at once.",
+            "La retire de la file. Reprenez-la ensuite pour la lancer tout de suite.")
+        )
       case .cancel:
         (
           words("Cancel the run", "Annuler l'exécution"),

@@ -10,24 +10,23 @@ struct QuestionCards {
   private var words: ReportWords { view.words }
 
   var markup: Markup {
-    guard state.question != nil else { return "\(state.questionsAhead.map(cardAhead))" }
+    guard state.question != nil else { return "\(state.questionsAhead.map { card($0, [TaskID($0.path)]) })" }
     let cards = Dictionary(grouping: state.questions, by: \.instance).values
       .sorted { $0[0].description < $1[0].description }
       .compactMap { ids in state.index.step(ids[0].step).map { card($0, ids) } }
     return "\(cards)"
   }
 
-  private func cardAhead(_ step: Step) -> Markup {
-    let id: TaskID = TaskID(step.path)
-    guard let answer = state.answerAhead(to: step.path) else { return card(step, [id]) }
-    let deed: String =
-      answer.isApproved
-      ? words("Approved beforehand by", "Approuvé d'avance par")
-      : words("Denied beforehand by", "Refusé d'avance par")
-    return """
-      <article class="card" data-key="\(step.path)"><h2>\(state.wholeQuestion(id) ?? "")</h2>
-      <p>\(deed) \(answer.by)</p></article>
-      """
+  /// Who has answered a deferred run's question so far. Until the run starts, a later answer replaces that.
+  private func termsAhead(_ step: Step) -> Markup? {
+    guard view.summary.dueAt != nil else { return nil }
+    let text: String =
+      state.answerAhead(to: step.path).map { answer in
+        answer.isApproved
+          ? words("Approved beforehand by ", "Approuvé d'avance par ") + answer.by
+          : words("Denied beforehand by ", "Refusé d'avance par ") + answer.by
+      } ?? words("An answer takes effect when the run starts.", "Une réponse prend effet au démarrage.")
+    return "<p class=\"note\">\(text)</p>"
   }
 
   private func card(_ step: Step, _ ids: [TaskID]) -> Markup {
@@ -67,7 +66,7 @@ struct QuestionCards {
     return """
       <article class="card question attention" data-key="\(ids[0].description)">\
       <h2 role="alert"\(text.count > 300 ? " class=\"long\"" : "" as Markup)>\(text)</h2>
-      <p class="quiet">\(words("Step", "Étape")) \(step.path)\(view.place(of: ids))\(answerers)</p>\(list)\(warning)
+      <p class="quiet">\(words("Step", "Étape")) \(step.path)\(view.place(of: ids))\(answerers)</p>\(list)\(warning)\(termsAhead(step))
       <div class="context">\(context)</div>\(isExpired ? "" : form(step, ids[0]))</article>
       """
   }

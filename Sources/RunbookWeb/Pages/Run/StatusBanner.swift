@@ -19,7 +19,9 @@ struct StatusBanner {
     let start = view.state.startedAt ?? summary.started
     let end = summary.ended ?? summary.lastEvent
     let length: Markup =
-      summary.owner == nil
+      summary.dueAt != nil
+      ? ""
+      : summary.owner == nil
       ? "<span class=\"clock\">\(DurationText.clock(end.milliseconds - start.milliseconds))</span>"
       : view.timer(since: start, isClock: true)
     let since: Markup? = status.since.map {
@@ -27,7 +29,7 @@ struct StatusBanner {
     }
     let owner: Markup? = owner.map { "<span>\($0)</span>" }
     let started =
-      (summary.notStarted == nil ? words("started", "lancée le") : words("recorded", "noté le"))
+      (summary.notStarted == nil && summary.dueAt == nil ? words("started", "lancée le") : words("recorded", "noté le"))
       + " \(clock.dateAndMinute(start)) " + words("by", "par")
     return """
       <div class="banner \(status.tone.name)\(status.shown == .running ? " busy" : "")" \
@@ -73,7 +75,7 @@ struct StatusBanner {
 
   private var owner: String? {
     guard let owner = view.summary.owner else {
-      return view.summary.isOver
+      return view.summary.isOver || view.summary.dueAt != nil
         ? nil : words("no process is running it", "aucun processus ne la conduit")
     }
     if view.summary.isBeingTakenOver(view.state) {
