@@ -19,7 +19,7 @@ def engine():
     with engines.podman() as engine:
         engine.start("model")
         engine.sh(
-            "model", "echo hello >/etc/motd; mkdir -p /srv/a/b /var/log; echo old >/srv/a/b/deep"
+            "model", "echo hello >/etc/motd; mkdir -p /srv/a/b /var/log /var/lib; echo old >/srv/a/b/deep"
         )
         engine.client("commit", '--change=CMD ["sh"]', "model", IMAGE)
         engine.remove("model")
@@ -212,3 +212,50 @@ def test_delegated_steps_and_a_change_that_a_failure_undoes(bench):
       step drain on lb for one { run `touch /srv/$host` rollback anytime `rm -f /srv/$host` }
     """
     bench.test(steps, "--kills=0", status=0)
+
+
+def test_a_rollback_must_spare_what_a_cut_action_has_not_touched(bench):
+    steps = """step s on web { run `cp -a /srv/a /srv/new && mv /srv/a /srv/old && mv /srv/new /srv/a`
+      rollback `%s` }"""
+    careless = "rm -rf /srv/a /srv/new && mv /srv/old /srv/a"
+    bench.test(steps % careless, status=0)
+    failure = bench.test(steps % careless, "--cuts=2", status=1)
+    assert "before it has done anything" in failure and "/srv/a  is missing" in failure
+    careful = "rm -rf /srv/new; [ ! -e /srv/old ] || { rm -rf /srv/a; mv /srv/old /srv/a; }"
+    assert "3 of 5 cuts" in " ".join(bench.test(steps % careful, "--cuts=2", status=0).split())
+
+
+def test_a_cut_shows_its_line_and_what_a_resume_repeats(bench):
+    steps = """step s on web { unless `test -e /srv/done`
+      run ```
+        echo more >>/etc/motd
+        touch /srv/done
+      ```
+      rollback `echo hello >/etc/motd; rm -f /srv/done` }"""
+    failure = bench.test(steps, "--cuts=3", status=1)
+    assert "at line 2 of its code:  touch /srv/done" in failure and "+ more" in failure
+
+
+def test_data_that_nothing_compares_does_not_pass(bench):
+    steps = """step s on web { run `mkdir -p /var/lib/etcd; echo new >>/var/lib/etcd/log; touch /dev/shm/key`
+      rollback `echo undone >>/var/lib/etcd/log; %s` }"""
+    assert "etcd on web-1" in bench.test(steps % "true", status=1)
+    describe = "--describe=/var/lib/etcd=ls /dev/shm"
+    assert "+ key" in bench.test(steps % "true", describe, status=1)
+    bench.test(steps % "rm /dev/shm/key", describe, status=0)
+
+
+def test_a_watched_check_counts_its_failures(bench):
+    steps = """step up on web { check `test ! -e /dev/shm/down || { touch /dev/shm/seen; exit 1; }` }
+    step s on web { run `touch /dev/shm/down; until test -e /dev/shm/seen; do sleep 0.1; done; rm /dev/shm/down` rollback `true` }"""
+    failure = bench.test(steps, "--watch=up", status=1)
+    assert re.match(r"s: .* \d+ of \d+ requests failed", failure) and "during s on web-1" in failure
+
+
+def test_another_runbook_prepares_the_hosts_and_a_step_can_be_skipped(bench):
+    seed = 'step seed on web { run `echo 1 >/srv/seed` no rollback "the starting state" }'
+    bench.write("runbooks/seed.runbook", f"runbook seed {{ {seed} }}")
+    steps = """step tune on web { run `sysctl -w vm.swappiness=1` no rollback "a test" }
+    step s on web { run `mv /srv/seed /srv/moved` rollback `mv /srv/moved /srv/seed` }"""
+    assert "--skip tune" in bench.test(steps, "--prepare=seed", status=1)
+    bench.test(steps, "--prepare=seed", "--skip=tune", status=0)

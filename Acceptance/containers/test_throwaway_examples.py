@@ -22,7 +22,7 @@ def bench():
 
 
 def test_every_example_passes(bench):
-    said = bench.reprise(f"--runbooks={EXAMPLES}", "--image=examples", status=0)
+    said = bench.reprise(f"--runbooks={EXAMPLES}", "--image=examples", "--exhaustive", status=0)
     print(said)
     assert said.count(" throwaway host") >= len(list(EXAMPLES.glob("*.runbook"))) - 1
 

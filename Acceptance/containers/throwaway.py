@@ -49,7 +49,8 @@ class Bench:
         return said
 
     def test(self, steps, *options, status):
-        """The text of the failure in JUnit; of a test that passes, its notes."""
+        """The text of the failure in JUnit; of a test that passes, its notes. It cuts nothing unless told to."""
+        options = ["--cuts=0", *options]
         self.write("runbooks/work.runbook", f"runbook work {{\n{steps}\n}}\n")
         self.reprise("work", f"--image={self.image}", "--junit=out.xml", *options, status=status)
         results = ElementTree.parse(self.home / "out.xml")

@@ -4,8 +4,8 @@ import RunbookEngine
 import RunbookRehearsal
 import RunbookReport
 
-/// Tests a runbook on real hosts, in rounds: the whole run first, then the run up to each step, then runs that are
-/// killed and resumed. Each round is rolled back, and must leave the hosts as it found them.
+/// Tests a runbook on real hosts, in rounds: the whole run first, then a boot after it, the run up to each step, actions that are
+/// cut, and runs that are killed and resumed. Each rollback must leave the hosts as its round found them.
 package struct Trial {
   package enum Place: Sendable {
     case throwaway(image: String, keepsFailed: Bool, takesAllHosts: Bool)
@@ -21,6 +21,14 @@ package struct Trial {
     /// After how many steps the run is stopped and rolled back, and how often it is killed.
     package let steps: Int
     package let kills: Int
+    /// How many rounds cut an action.
+    package var cuts: Int = 0
+    /// The steps whose checks must hold throughout the whole run and its rollback.
+    package var watched: Set<StepPath> = []
+    /// Commands that print some state of a host, by its name.
+    package var descriptions: [String: String] = [:]
+    /// A runbook that gives new hosts their starting state, with its groups and inputs.
+    package var preparation: (plan: Plan, binding: Binding)?
 
     package init(
       place: Place, directories: [String], ignoring patterns: [String], steps: Int, kills: Int
@@ -95,14 +103,18 @@ package struct Trial {
   /// - Parameter stopsAtError: the hosts must stay as the first failed round has left them.
   private mutating func playRounds(stopsAtError: Bool) async throws(TrialError) {
     progress("round 1: the whole run and its rollback")
-    let hosts = try await site.hosts()
+    let hosts = try await newHosts()
+    (account.madeUpSecrets, account.canBoot) = (hosts.madeUpSecrets, hosts.boot != nil)
     findings = TrialFindings(hosts.plan, hiding: try await hosts.redactor(), advice: account.advice)
     let whole = try await play(nil, on: hosts)
     findings.add(whole, of: nil, when: "", usual: whole)
     defer { if whole.failure == nil { findings.warn(of: whole) } }
+    if whole.failure == nil { try await requireResults(of: whole, on: hosts) }
     let schedule = TrialSchedule(
-      whole, PlanIndex(hosts.plan), steps: options.steps, kills: options.kills)
-    account.untried = schedule.candidates
+      whole, PlanIndex(hosts.plan), steps: options.steps, kills: options.kills,
+      cuts: whole.failure == nil ? options.cuts : 0,
+      boots: hosts.boot != nil && whole.failure == nil && !whole.done.isEmpty)
+    (account.untried, account.possibleCuts) = (schedule.candidates, schedule.possibleCuts)
     account.hasCrossedPoint = whole.hasCrossedPoint
     guard whole.failure?.isRollback != false, options.isThrowaway || !whole.hasCrossedPoint else {
       return
@@ -110,24 +122,80 @@ package struct Trial {
 
     for (number, interruption) in schedule.rounds.enumerated() {
       if stopsAtError, findings.hasErrors { return }
-      let last: Instance? = if case .after(let step) = interruption { step } else { nil }
-      let what = last.map { "stops after `\($0.path)`" } ?? "is killed and resumed"
-      progress("round \(number + 2) of \(schedule.rounds.count + 1): the run \(what)")
-      let round = try await play(interruption, on: try await site.hosts())
-      findings.add(round, of: last, when: ", if the run \(what)", usual: whole)
+      progress("round \(number + 2) of \(schedule.rounds.count + 1): \(interruption.text)")
+      let round = try await play(interruption, on: try await newHosts())
+      switch interruption {
+      case .cut(let cut, _): findings.add(round, after: cut, usual: whole, options.excuses)
+      case .after(let last): findings.add(round, of: last, when: ", if " + interruption.text, usual: whole)
+      case .kill: findings.add(round, of: nil, when: ", if " + interruption.text, usual: whole)
+      case .boot: findings.add(round, of: nil, when: "", usual: whole)
+      }
     }
   }
 
+  /// A watch or a description that has never worked must not pass for one that found nothing.
+  private func requireResults(of whole: Round.Outcome, on hosts: TrialHosts) async throws(TrialError) {
+    if let step = options.watched.subtracting(whole.outages.map(\.step)).min() {
+      throw .setUp(
+        "the checks of `\(step)` can't be asked before the run, so nothing was watched",
+        help: "watch a step whose checks need no output of an action")
+    }
+    var described: Set<String> = []
+    for survey in hosts.surveys { described.formUnion(await survey.covered) }
+    if let name = Set(options.descriptions.keys).subtracting(described).min() {
+      throw .setUp(
+        "the command of --describe \(Printable.text(name)) fails on every host",
+        help: "it runs as root in /, and must exit with 0 within a minute")
+    }
+  }
+
+  /// In their starting state.
+  private mutating func newHosts() async throws(TrialError) -> TrialHosts {
+    let hosts: TrialHosts = try await site.hosts()
+    if let (plan, binding) = options.preparation { try await hosts.prepare(with: plan, binding, test) }
+    return hosts
+  }
+
   private mutating func play(
-    _ interruption: Progression.Interruption?, on hosts: TrialHosts
+    _ interruption: Progression.Interruption?, on given: TrialHosts
   ) async throws(TrialError) -> Round.Outcome {
-    let round = Round(RoundRun(hosts, test), options.excuses, interruption: interruption)
-    let outcome = try await round.play(
+    var hosts: TrialHosts = given
+    if case .cut(let cut, _)? = interruption { hosts.plan = cut.applied(to: hosts.plan) }
+    let round = Round(
+      RoundRun(hosts, test), options.excuses, interruption: interruption,
+      watching: interruption == nil ? options.watched : [])
+    var outcome = try await round.play(
       isThrowaway: options.isThrowaway, reported: findings.reported)
     var kinds: [Target: Set<String>] = [:]
     for survey in hosts.surveys { kinds[survey.host] = await survey.kinds }
     account.add(outcome, interruption, kinds: kinds)
+    if outcome.boot?.names.subtracting(findings.reported).isEmpty == false {
+      outcome.boot?.remove(try await lostByAnyBoot())
+    }
     return outcome
+  }
+
+  /// What does not survive a boot even without the run, and so is no fault of the runbook. It takes a round, and is needed only
+  /// once a boot has shown something.
+  private mutating func lostByAnyBoot() async throws(TrialError) -> Set<String> {
+    if let known = account.lostByAnyBoot { return known }
+    progress("a further round: the hosts boot without any run")
+    let round = Round(RoundRun(try await newHosts(), test), options.excuses, interruption: .boot)
+    let names: Set<String> = try await round.bootAlone()
+    account.lostByAnyBoot = names
+    return names
+  }
+}
+
+extension Progression.Interruption {
+  fileprivate var text: String {
+    switch self {
+    case .after(let step): "the run stops after `\(step.path)`"
+    case .kill: "the run is killed and resumed"
+    case .boot: "the hosts boot after the run"
+    case .cut(let cut, let resumes):
+      "`\(cut.step)` fails \(cut.place.prefix { $0 != ":" }), and is " + (resumes ? "resumed" : "rolled back")
+    }
   }
 }
 

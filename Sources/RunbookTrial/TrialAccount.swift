@@ -10,12 +10,27 @@ struct TrialAccount {
   /// The steps that deserve a round and have had none.
   var untried: [Instance] = []
   var hasCrossedPoint: Bool = false
+  var possibleCuts: Int = 0
+  var canBoot: Bool = false
+  var madeUpSecrets: [String] = []
+  /// Nil unless a round has booted the hosts without a run.
+  var lostByAnyBoot: Set<String>?
+  private var cuts: Int = 0
+  private var boots: [String] = []
+  private var requests: Int = 0
   private var kinds: [Target: Set<String>] = [:]
   private var ran: Set<StepPath> = []
   /// The steps whose checks could be asked without an action's outputs.
   private var asked: Set<StepPath> = []
   private var counts: (checks: Int, stops: Int, repeats: Int, kills: Int) = (0, 0, 0, 0)
   private var hasCompared: Bool = false
+
+  /// They change the kernel, which a container shares, or its network, which it may not change.
+  private static let kernelTools: Set<String> = [
+    "mount", "umount", "modprobe", "insmod", "sysctl", "swapon", "swapoff", "losetup", "iptables",
+    "ip6tables", "iptables-restore", "nft", "ufw", "firewall-cmd", "tc", "lvcreate", "lvextend",
+    "setenforce",
+  ]
 
   init(_ plan: Plan, _ binding: Binding, _ options: Trial.Options) {
     (self.plan, self.options, allHosts, hosts) = (
@@ -38,8 +53,11 @@ struct TrialAccount {
       counts.stops += 1
       untried.removeAll { $0 == step }
     case .kill?: counts.kills += 1
-    case nil: break
+    case .cut?: cuts += 1
+    case .boot?, nil: break
     }
+    if let boot = round.boot { boots.insert(boot.isAfterRollback ? "its rollback" : "the run", at: 0) }
+    requests += round.outages.map(\.requests).reduce(0, +)
   }
 
   var place: String {
@@ -61,7 +79,15 @@ struct TrialAccount {
       "fix the step, or put what it needs into the image: its /runbooks gets only the runbooks'"
       + " directory, without the files that a `secret` names"
       + (hosts < allHosts ? "\nif it needs all \(allHosts) hosts:  --all-hosts" : "")
-    return { _ in text }
+    let secrets: String =
+      madeUpSecrets.isEmpty
+      ? "" : "\nthe image does not provide these secrets, so they were made up: " + Words.list(madeUpSecrets)
+    return { step in
+      let words: Set<String> = Set(step?.action?.code.map { ShellCode($0.text, wantsCommands: true).commands.map(\.name) } ?? [])
+      guard let step, let tool = words.intersection(Self.kernelTools).min() else { return text + secrets }
+      return "a container may not use `\(tool)`, so this step needs real hosts:  --on INVENTORY\n"
+        + "to test the rest here:  --skip " + ShellQuoting.word(step.path)
+    }
   }
 
   func notes(_ excused: Timeline.Verdict) -> [String] {
@@ -93,12 +119,15 @@ struct TrialAccount {
     let acls = kinds.values.contains { $0.contains("getfacl") } ? ", ACLs" : ""
     let services = kinds.values.contains { $0.contains("units") } ? ["services"] : []
     let all = Set(kinds.values.joined())
-    let databases = [("postgres", "PostgreSQL without passwords"), ("redis", "Redis, database 0")]
-      .filter { server, _ in
+    let packages = all.contains("packages") ? ["packages"] : []
+    let databases = [
+      ("postgres", "PostgreSQL without passwords"), ("mysql", "MariaDB or MySQL"),
+      ("redis", "Redis, database 0"),
+    ].filter { server, _ in
         all.contains { $0.hasPrefix(server) }
       }.map(\.1)
     let parts = ["\(Printable.text(files)) (contents, modes, owners, links\(acls))"] + services
-    return parts + ["ports"] + databases + checks
+    return parts + ["ports"] + packages + databases + options.descriptions.keys.sorted().map(Printable.text) + checks
   }
 
   private func excused(_ verdict: Timeline.Verdict) -> [String] {
@@ -118,18 +147,24 @@ struct TrialAccount {
       + [
         (counts.stops, "a stop after " + Words.count(counts.stops, "step")),
         (counts.repeats, Words.count(counts.repeats, "action") + " twice"),
-        (counts.kills, Words.count(counts.kills, "kill")),
+        (counts.kills, Words.count(counts.kills, "kill")), (cuts, Words.count(cuts, "cut")),
+        (boots.count, "a boot after " + Words.list(boots)),
+        (requests, Words.count(requests, "request") + " meanwhile"),
       ].filter { $0.0 > 0 }.map(\.1)
   }
 
   private var leftOut: [String] {
     let changing = plan.steps.filter(\.changesHost)
     let isThrowaway = options.isThrowaway
+    let skipsReboots: Bool = isThrowaway && !canBoot
     let parts: [(String, [String])] = [
-      ("reboots: ", changing.filter { isThrowaway && $0.reboots }.map(\.path)),
+      ("\(possibleCuts - cuts) of \(possibleCuts) cuts; for all, add ", cuts < possibleCuts ? ["--exhaustive"] : []),
+      ("after a boot, what the image does not bring back: ", (lostByAnyBoot ?? []).sorted().map(Printable.text)),
+      ("the real values of the secrets ", madeUpSecrets),
+      ("reboots: ", changing.filter { skipsReboots && $0.reboots }.map(\.path)),
       (
         "actions that did not run: ",
-        changing.filter { !ran.contains($0.path) && !(isThrowaway && $0.reboots) }.map(\.path)
+        changing.filter { !ran.contains($0.path) && !(skipsReboots && $0.reboots) }.map(\.path)
       ),
       ("a stop after ", untried.map(\.path)),
       (

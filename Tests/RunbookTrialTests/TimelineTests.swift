@@ -99,8 +99,10 @@ struct TimelineTests {
     #expect(reasons == [.noise, .noise, nil, nil])
   }
 
-  @Test func aDatabaseMayChangeItsFilesButNotLoseTheirDirectory() {
-    let excuses = Excuses(ignoring: [], places: ["/"])
+  @Test func aDumpedDatabaseMayChangeItsFilesButNotLoseTheirDirectory() {
+    var excuses = Excuses(ignoring: [], places: ["/"])
+    #expect(excuses.reason(for: change("/var/lib/mysql/binlog.000001", "1", "")) == nil)
+    excuses.covered["h"] = ["mysql"]
     #expect(excuses.reason(for: change("/var/lib/mysql/binlog.000001", "1", "")) == .noise)
     #expect(excuses.reason(for: change("/var/lib/mysql/shop", "/", "")) == nil)
   }

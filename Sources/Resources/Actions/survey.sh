@@ -48,8 +48,24 @@ reprise_activity() {
   done
   printf '\001ephemeral\002'
   cat /proc/sys/net/ipv4/ip_local_port_range || echo 32768 60999
+  if command -v dpkg-query >/dev/null; then
+    printf '\001packages\002'
+    dpkg-query --show --showformat='${binary:Package}\t${Version}\t${Status}\n'
+  elif rpm --query rpm >/dev/null; then
+    printf '\001packages\002'
+    rpm --query --all --queryformat '%{NAME}\t%{VERSION}-%{RELEASE}\tinstall ok installed\n'
+  fi
   if command -v getfacl >/dev/null; then printf '\001getfacl\n'; fi
   command -v sha256sum >/dev/null || printf '\001broken\002it has no sha256sum\n'
+}
+
+# reprise_owned PACKAGE…: the paths of each.
+reprise_owned() {
+  for reprise_package; do
+    printf '\001owned\002%s\002' "$reprise_package"
+    dpkg-query --listfiles "$reprise_package" || rpm --query --list "$reprise_package"
+    echo
+  done
 }
 
 reprise_sums() { printf '\001sums\002'; sha256sum "$@"; }
@@ -79,12 +95,12 @@ reprise_dump() {
   printf '%s\n' "$reprise_text" | tr '\001\002' '?'
 }
 
-# Prints nothing of a replica.
+# A replica's rows are those of its primary.
 reprise_dump_postgres() {
   reprise_names=$(reprise_postgres psql -XAtc "select case when not datallowconn then 'closed'
       when pg_database_size(oid) < 256 * 2 ^ 20 then 'small' end, datname
     from pg_database where not datistemplate and not pg_is_in_recovery()" postgres) || { reprise_dump "$1" '' false; return; }
-  [ "$reprise_names" ] || return
+  [ "$reprise_names" ] || { printf '\001replica\002%s\n' "$1"; return; }
   reprise_dump "$1" settings reprise_postgres psql -XAtc "select name || ' = ' || setting from pg_settings
     where source = 'configuration file' and setting is distinct from boot_val
     union select 'slot ' || slot_name from pg_replication_slots" postgres
@@ -97,6 +113,47 @@ reprise_dump_postgres() {
       *) reprise_dump "$1" "/$reprise_name" false ;;
     esac
   done
+}
+
+# reprise_mysql TOOL ARGUMENT…: the client or `dump`, as root through the socket. MariaDB 11 has only its own names for them.
+reprise_mysql() {
+  case $1 in
+    dump) reprise_tool=$(command -v mariadb-dump || command -v mysqldump) ;;
+    *) reprise_tool=$(command -v mariadb || command -v mysql) ;;
+  esac
+  shift
+  "$reprise_tool" --protocol=socket "$@" </dev/null
+}
+
+reprise_sql() { reprise_mysql client --connect-timeout=5 --batch --skip-column-names --execute="$1"; }
+
+reprise_mysql_grants() {
+  reprise_text=$(reprise_sql "select concat('show grants for ', quote(user), if(host = '', '', concat('@', quote(host))), ';')
+    from mysql.user") && reprise_sql "$reprise_text"
+}
+
+reprise_dump_mysql() {
+  reprise_names=$(reprise_sql "select coalesce(sum(data_length), 0) < 256 << 20, schema_name
+    from information_schema.schemata left join information_schema.tables on table_schema = schema_name
+    where schema_name not in ('mysql', 'information_schema', 'performance_schema', 'sys') group by schema_name") ||
+    { reprise_dump mysql '' false; return; }
+  reprise_dump mysql settings reprise_sql "show global variables
+    where variable_name not rlike '^gtid_(binlog|current|slave|executed|purged|owned)|^timestamp\$'"
+  reprise_dump mysql grants reprise_mysql_grants
+  printf '%s\n' "$reprise_names" | while read -r reprise_kind reprise_name; do
+    case $reprise_kind in
+      1) reprise_dump mysql "/$reprise_name" reprise_mysql dump --single-transaction --skip-extended-insert --hex-blob \
+        --routines --events --skip-dump-date --databases -- "$reprise_name" ;;
+      0) reprise_dump mysql "/$reprise_name" false ;;
+    esac
+  done
+}
+
+# reprise_describe NAME CODE: what a user's command prints of some other state. It may not apply to this host.
+reprise_describe() {
+  reprise_text=$(cd / && timeout 60 sh -ec "$2" </dev/null) || return 0
+  printf '\001described\002%s\002' "$1"
+  printf '%s\n' "$reprise_text" | tr '\001\002' '?'
 }
 
 reprise_redis_settings() { redis-cli --raw config get '*' | awk 'NR % 2 { name = $0; next } { print name " = " $0 }'; }
@@ -118,13 +175,15 @@ reprise_redis_keys() {
     return lines" 0
 }
 
-# A `dump` of each part of each PostgreSQL primary and of Redis, whose files differ after any query.
+# A `dump` of each part of each PostgreSQL primary, of MariaDB or MySQL, and of Redis, whose files differ after any query.
 reprise_databases() {
   for reprise_socket in /run/postgresql/.s.PGSQL.*[0-9] /tmp/.s.PGSQL.*[0-9]; do
     [ -S "$reprise_socket" ] || continue
     reprise_server=postgres-${reprise_socket##*.}
     reprise_dump_postgres "${reprise_server%-5432}"
   done
+  # Its socket may be systemd's, which would start the server.
+  if grep -qsxE 'mariadbd|mysqld' /proc/[0-9]*/comm; then reprise_dump_mysql; fi
   case $(timeout 5 redis-cli ping) in
     PONG) reprise_dump redis settings reprise_redis_settings && reprise_dump redis keys reprise_redis_keys ;;
     ?*) reprise_dump redis '' false ;;

@@ -1,22 +1,46 @@
 import RunbookCore
-import RunbookSystem
 
-/// The items of a database server: `postgres:settings`, `postgres:roles`, `redis:keys`, `postgres:/app` for a database,
+/// The items of a database server: `postgres:settings`, `postgres:roles`, `mysql:grants`, `redis:keys`, `postgres:/app` for a database,
 /// and `postgres:/app/table-data/public.orders` for each of its objects.
 struct DatabaseDump {
   private(set) var items: [String: ItemState] = [:]
 
-  /// A longer item gets no diff.
-  private static let mostLines: Int = 5000
-
-  /// - Parameter part: `/NAME` for what `pg_dump` prints of that database; anything else is a list of lines in any order.
+  /// - Parameter part: `/NAME` for the dump of that database; anything else is a list of lines in any order.
   mutating func add(_ text: String, as part: String, of server: String) {
     let name = "\(server):\(part)"
     guard part.hasPrefix("/") else {
-      items[name] = Self.state(of: text.pieces(between: "\n").filter(Self.says).sorted())
+      items[name] = ItemState(lines: text.pieces(between: "\n").filter(Self.says).sorted())
       return
     }
     items[name] = ItemState(kind: "d")
+    let objects: [String: [String]] =
+      server == "mysql" ? Self.objects(ofMySQL: text, in: name) : Self.objects(ofPostgreSQL: text, in: name)
+    items.merge(objects.mapValues(ItemState.init(lines:))) { $1 }
+  }
+
+  private static func objects(ofMySQL text: String, in name: String) -> [String: [String]] {
+    let kinds: [(heading: String, kind: String)] = [
+      ("-- Current Database: ", "database"), ("-- Table structure for table ", "table"),
+      ("-- Dumping data for table ", "table-data"), ("-- Final view structure for view ", "view"),
+      ("-- Dumping routines for database ", "routines"), ("-- Dumping events for database ", "events"),
+    ]
+    var objects: [String: [String]] = [:]
+    var object: String?
+    for line in text.pieces(between: "\n") {
+      if line.hasPrefix("-- ") {
+        object = kinds.first { line.hasPrefix($0.heading) }.map { heading, kind in
+          "\(name)/\(kind)/\(line.dropFirst(heading.count + 1).dropLast())"
+        }
+      } else if let object, says(line), line.prefixMatch(of: #/[/][*]!\d+ (SET|ALTER TABLE)|(UN)?LOCK |SET |USE /#) == nil {
+        // No rollback takes back the numbers that a table has given out.
+        objects[object, default: []].append(line.hasPrefix(") ENGINE=") ? line.replacing(#/ AUTO_INCREMENT=\d+/#, with: "") : line)
+      }
+    }
+    for object in objects.keys where object.hasPrefix(name + "/table-data/") { objects[object]?.sort() }
+    return objects
+  }
+
+  private static func objects(ofPostgreSQL text: String, in name: String) -> [String: [String]] {
     var objects: [String: [String]] = [:]
     var object: String?
     var lines = text.pieces(between: "\n")[...]
@@ -41,7 +65,7 @@ struct DatabaseDump {
         objects[object, default: []].append(line)
       }
     }
-    items.merge(objects.mapValues(Self.state)) { $1 }
+    return objects
   }
 
   /// False for comments, and for what a dump says only to psql.
@@ -49,12 +73,5 @@ struct DatabaseDump {
     !line.isEmpty
       && !["--", "SET default_", "\\", "SELECT pg_catalog.set_config"].contains(
         where: line.hasPrefix)
-  }
-
-  private static func state(of lines: [String]) -> ItemState {
-    ItemState(
-      kind: "-", content: SHA256.hash(Array(lines.joined(separator: "\n").utf8)).hexadecimal,
-      size: lines.count,
-      text: lines.count <= mostLines ? lines : nil)
   }
 }

@@ -7,7 +7,19 @@ extension HostChange {
   /// What differs, in one line, then the diff of a text file.
   var lines: [String] { ["\(Printable.text(item.name))  \(summary)"] + diff.map { "  " + $0 } }
 
+  private var packageSummary: String {
+    guard let after else { return "is no longer installed" }
+    let state: String = after.owner == "config-files" ? "removed, but not purged" : after.owner
+    guard let before else { return "\(after.content) is \(state) now" }
+    return [
+      before.content == after.content ? nil : "version \(before.content) → \(after.content)",
+      before.mode == after.mode ? nil : after.mode.isEmpty ? "hold lost" : "is held now",
+      before.owner == after.owner ? nil : "is " + state,
+    ].compactMap(\.self).joined(separator: ", ")
+  }
+
   private var summary: String {
+    if item.isPackage { return Printable.text(packageSummary) }
     let isPort = item.name.hasPrefix("port:")
     guard let before else {
       return !item.isActivity ? "is new" : isPort ? "listens now" : "runs now"
@@ -32,7 +44,13 @@ extension HostChange {
   }
 
   private var diff: [String] {
-    guard let old = before?.text, let new = after?.text else { return [] }
+    guard !item.isPackage, var old = before?.text, var new = after?.text else { return [] }
+    // The difference of long lists takes a time that grows with the square of what differs.
+    if old.count + new.count > 2000 {
+      let (first, second) = (Set(old), Set(new))
+      (old, new) = (old.filter { !second.contains($0) }, new.filter { !first.contains($0) })
+      (old, new) = (Array(old.prefix(1000)), Array(new.prefix(1000)))
+    }
     let changes = new.difference(from: old)
     let lines = (changes.removals + changes.insertions).map { change in
       switch change {

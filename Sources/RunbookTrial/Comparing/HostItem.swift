@@ -1,10 +1,16 @@
 import RunbookCore
+import RunbookSystem
 
 /// Something on a host that a rollback has to restore.
 struct HostItem: Hashable, Comparable, Sendable {
   let host: Target
   /// As `--ignore` takes it: `/etc/hosts`, `service:nginx`, `port:tcp/80` or `postgres:roles`.
   let name: String
+
+  static let package: String = "package:"
+  static let described: String = "state:"
+
+  var isPackage: Bool { name.hasPrefix(Self.package) }
 
   /// Whether it is a service or a port, and so holds no data.
   var isActivity: Bool { name.hasPrefix("service:") || name.hasPrefix("port:") }
@@ -22,13 +28,14 @@ struct HostItem: Hashable, Comparable, Sendable {
 struct ItemState: Equatable, Sendable {
   /// The first letter of `ls -l`; a blank for a service or a port.
   var kind: Character = " "
+  /// For a package, these two say whether it is held, and how far it is installed.
   var mode: String = ""
   var owner: String = ""
   var acl: String = ""
-  /// A file's checksum, a link's target, or the addresses of a port.
+  /// A file's checksum, a link's target, a package's version, or the addresses of a port.
   var content: String = ""
   var size: Int = 0
-  /// The lines of a small text file, for diffs.
+  /// The lines of a text file, for diffs; the paths of a package that has changed.
   var text: [String]?
 
   var isDirectory: Bool { kind == "d" }
@@ -36,6 +43,18 @@ struct ItemState: Equatable, Sendable {
   static func == (left: ItemState, right: ItemState) -> Bool {
     (left.kind, left.mode, left.owner, left.acl, left.content)
       == (right.kind, right.mode, right.owner, right.acl, right.content)
+  }
+}
+
+extension ItemState {
+  /// A longer item gets no diff.
+  private static let mostLines: Int = 50_000
+
+  /// Something that is known only as text, such as a table.
+  init(lines: [String]) {
+    self.init(
+      kind: "-", content: SHA256.hash(Array(lines.joined(separator: "\n").utf8)).hexadecimal,
+      size: lines.count, text: lines.count <= Self.mostLines ? lines : nil)
   }
 }
 

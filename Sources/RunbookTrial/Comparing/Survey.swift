@@ -7,7 +7,7 @@ protocol HostShell: Sendable {
   func run(_ code: String) async throws(TrialError) -> [UInt8]
 }
 
-/// Follows the files, services, ports and, in a container, databases of one host from snapshot to snapshot.
+/// Follows the files, services, ports, packages and databases of one host from snapshot to snapshot.
 ///
 /// Each snapshot lists all files, but reads only those that were touched since the last. A container's files count as
 /// those of its image until they are touched, so most of them are never read at all.
@@ -31,16 +31,19 @@ actor Survey {
   private let image: Image?
   private let places: [String]
   private let excuses: Excuses
+  /// The users' commands, by the names of what they describe.
+  private let descriptions: [String: String]
   private var files: [String: Known] = [:]
   private var activity: [String: ItemState] = [:]
   private var dumps: [String: [String: ItemState]] = [:]
   /// The directories whose entries in the image are among `files`.
   private var opened: Set<String> = []
   private var hasLooked: Bool = false
-  private var roomForTexts: Int = 16 << 20
+  private var roomForTexts: Int = 32 << 20
   private var records: Set<String> = []
   /// The database servers that were dumped in the first snapshot, and in the latest.
   private var servers: (first: Set<String>, latest: Set<String>) = ([], [])
+  private var replicas: Set<String> = []
   /// Those that could be dumped once, and refuse that now.
   private var refusing: Set<String> = []
 
@@ -50,24 +53,46 @@ actor Survey {
     return records.union(compared).union(compared.count < dumps.count ? ["undumped"] : [])
   }
 
+  /// See `Excuses.covered`.
+  var covered: Set<String> {
+    let dumped = servers.first.intersection(servers.latest).union(replicas)
+    let described = descriptions.keys.filter { activity[HostItem.described + $0] != nil }
+    return Set(dumped.map { String($0.prefix { $0 != "-" }) } + described)
+  }
+
+  /// What a boot must bring back: the services, the ports and the databases' settings.
+  var running: [String: ItemState] {
+    let settings = dumps.values.joined().filter { $0.key.hasSuffix(":settings") }
+    return activity.filter { HostItem(host: host, name: $0.key).isActivity }.merging(settings) { $1 }
+  }
+
   /// Larger files are compared by size and time.
   private static let mostHashed: Int = 256 << 20
-  private static let mostText: Int = 64 << 10
+  /// In a container only the files that have changed are read, so they may be larger.
+  private var mostText: Int { image == nil ? 64 << 10 : 2 << 20 }
 
   /// Defines the functions that a survey calls.
   static let prelude: String = String(decoding: HostScripts.survey, as: UTF8.self)
 
-  init(_ host: Target, shell: any HostShell, image: Image?, places: [String], excuses: Excuses) {
+  init(
+    _ host: Target, shell: any HostShell, image: Image?, places: [String], excuses: Excuses,
+    descriptions: [String: String] = [:]
+  ) {
+    self.descriptions = descriptions
     (self.host, self.shell, self.image) = (host, shell, image)
     (self.places, self.excuses) = (places.map { $0.hasPrefix("/") ? $0 : "./" + $0 }, excuses)
   }
 
   /// Takes a snapshot, and returns what has changed since the last. The first returns nothing.
   func look() async throws(TrialError) -> [HostChange] {
+    let described: [String] = descriptions.map { name, code in
+      Self.calls("reprise_describe", [name, code])
+    }
+    let hasDatabases: Bool = image != nil || places.contains { "/var/lib".hasPrefix($0) || $0.hasPrefix("/var/lib/") }
     let now = try await ask(
       shell,
       Self.calls("reprise_list '\(image?.since.map(String.init) ?? "")'", places)
-        + "reprise_activity" + (image == nil ? "" : "; reprise_databases"))
+        + "reprise_activity\n" + described.joined() + (hasDatabases ? "reprise_databases" : ""))
     guard !now.entries.isEmpty || hasLooked else {
       throw .incomparable(
         host, "nothing is at \(places.joined(separator: ", ")), or find and stat are missing")
@@ -88,12 +113,29 @@ actor Survey {
     }
 
     var changes = paths.map { change($0, files[$0]?.state ?? originals[$0], states[$0]) }
-    changes += self.changes(from: activity, to: now.activity)
+    changes += try await withPaths(self.changes(from: activity, to: now.activity))
     changes += takeDumps(of: now)
     for path in paths { files[path] = touched[path].map { Known(entry: $0, state: states[path]) } }
     activity = now.activity
     defer { hasLooked = true }
     return hasLooked ? changes.filter { $0.before != $0.after } : []
+  }
+
+  /// Adds its paths to each package that has changed, so that a finding can name the package and not its files.
+  private func withPaths(_ changes: [HostChange]) async throws(TrialError) -> [HostChange] {
+    func name(_ change: HostChange) -> String { String(change.item.name.dropFirst(HostItem.package.count)) }
+    let packages = changes.filter { hasLooked && $0.item.isPackage && $0.before != $0.after }.map(name)
+    if packages.isEmpty { return changes }
+    let code: String = Self.calls("reprise_owned", packages)
+    let (now, old) = (try await ask(shell, code).owned, try await ask(image?.shell ?? shell, code).owned)
+    return changes.map { change in
+      var change: HostChange = change
+      guard change.item.isPackage else { return change }
+      let package: String = name(change)
+      change.before?.text = old[package]
+      change.after?.text = now[package]
+      return change
+    }
   }
 
   /// A server that is not dumped keeps its last dump. That it has begun to refuse is a change in itself.
@@ -108,6 +150,7 @@ actor Survey {
       dumps[server] = dump.items
     }
     (refusing, servers.latest) = (refused, Set(now.dumps.keys))
+    replicas.formUnion(now.replicas)
     if !hasLooked { servers.first = servers.latest }
     return changes
   }
@@ -162,7 +205,7 @@ actor Survey {
   /// On a host that is no container of ours, a file that not everybody may read could hold a real secret.
   private func isShown(_ path: String, _ file: ItemState) -> Bool {
     let isPublic = Int(file.mode, radix: 8).map { $0 & 4 != 0 } ?? false
-    return file.size <= min(Self.mostText, roomForTexts) && !path.hasPrefix("/var/log/")
+    return file.size <= min(mostText, roomForTexts) && !path.hasPrefix("/var/log/")
       && (isPublic || image != nil)
   }
 

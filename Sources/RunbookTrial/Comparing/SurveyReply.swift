@@ -18,11 +18,14 @@ struct SurveyReply {
   }
 
   private(set) var entries: [String: Entry] = [:]
-  /// Services and ports, by their names as items.
+  /// Services, ports, packages and described state, by their names as items.
   private(set) var activity: [String: ItemState] = [:]
   private(set) var dumps: [String: DatabaseDump] = [:]
   /// The servers that run, but can't be dumped whole.
   private(set) var undumped: Set<String> = []
+  private(set) var replicas: Set<String> = []
+  /// The paths of packages.
+  private(set) var owned: [String: [String]] = [:]
   private(set) var sums: [String: String] = [:]
   private(set) var acls: [String: String] = [:]
   private(set) var texts: [String: [String]] = [:]
@@ -52,6 +55,11 @@ struct SurveyReply {
       case ("dump", 4):
         dumps[fields[1], default: DatabaseDump()].add(fields[3], as: fields[2], of: fields[1])
       case ("undumped", 2): undumped.insert(fields[1])
+      case ("replica", 2): replicas.insert(fields[1])
+      case ("packages", 2): add(packages: fields[1])
+      case ("owned", 3): owned[fields[1]] = fields[2].pieces(between: "\n")
+      case ("described", 3):
+        activity[HostItem.described + fields[1]] = ItemState(lines: fields[2].pieces(between: "\n"))
       case ("acls", 2): add(acls: fields[1])
       case ("text", 3) where !fields[2].contains("\u{3}"):
         texts[fields[1]] = fields[2].pieces(between: "\n")
@@ -85,6 +93,19 @@ struct SurveyReply {
   private mutating func add(units text: String) {
     for unit in text.split(separator: "\n").compactMap({ $0.split(separator: " ").first }) {
       activity["service:" + (unit.hasSuffix(".service") ? unit.dropLast(8) : unit)] = ItemState()
+    }
+  }
+
+  /// Each line has a name, a version, and dpkg's three words for what is wanted, its errors and its state.
+  private mutating func add(packages text: String) {
+    for words in text.split(separator: "\n").map({ $0.split(whereSeparator: \.isWhitespace) })
+    where words.count == 5 && words[4] != "not-installed" {
+      // RPM may have several versions of a kernel.
+      let name: String = HostItem.package + words[0]
+      let versions: [String] = [activity[name]?.content, String(words[1])].compactMap(\.self)
+      activity[name] = ItemState(
+        mode: words[2] == "hold" ? "held" : "", owner: String(words[4]),
+        content: versions.sorted().joined(separator: ", "))
     }
   }
 

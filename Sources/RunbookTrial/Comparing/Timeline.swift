@@ -32,6 +32,11 @@ struct Timeline: Sendable {
     var step: StepPath?
     /// The action never touched the item.
     var isByRollback: Bool = false
+
+    /// It is a database's file, which says only that the data may differ.
+    var isUncompared: Bool {
+      DataStore.holding(change.item.name).map { change.after != nil || !$0.isRoot(change.item.name) } ?? false
+    }
   }
 
   struct Verdict: Sendable {
@@ -55,8 +60,13 @@ struct Timeline: Sendable {
   }
 
   /// How the items that this step's action changed were left by it.
-  func results(of instance: Instance) -> [HostItem: ItemState?] {
-    let own = periods.filter { $0.work.contains { $0.task.instance == instance && !$0.isRollback } }
+  func results(of instance: Instance) -> [HostItem: ItemState?] { results { $0.instance == instance } }
+
+  /// The same for all its batches and items.
+  func results(of step: StepPath) -> [HostItem: ItemState?] { results { $0.step == step } }
+
+  private func results(where isMeant: (TaskID) -> Bool) -> [HostItem: ItemState?] {
+    let own = periods.filter { $0.work.contains { isMeant($0.task) && !$0.isRollback } }
     return Dictionary(own.flatMap(\.changes).map { ($0.item, $0.after) }) { $1 }
   }
 

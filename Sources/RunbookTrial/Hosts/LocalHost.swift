@@ -9,6 +9,8 @@ struct LocalHost: Sendable {
   /// Where this process sees the container's files.
   private let root: String
   private var secrets: [SecretID: [UInt8]] = [:]
+  /// The names of those that the image does not provide.
+  private(set) var madeUp: [String] = []
   private let reading: LocalFileReading = LocalFileReading()
 
   /// Reads the secrets now, so call it before the runbooks are copied: none can then come from the user's files.
@@ -20,7 +22,11 @@ struct LocalHost: Sendable {
       throw .incomparable(.local, "its container has ended")
     }
     (root, self.shell) = ("/proc/\(number)/root", shell)
-    for secret in plan.secrets { secrets[secret.id] = await value(of: secret, plan, binding) }
+    for secret in plan.secrets {
+      let value: [UInt8]? = await value(of: secret, plan, binding)
+      if value == nil { madeUp.append(secret.name) }
+      secrets[secret.id] = value ?? Array("made-up-\(secret.name)-for-a-test".utf8)
+    }
   }
 
   /// The container resolves the path's links. From here, an absolute one would lead to this machine's own files.
@@ -93,9 +99,9 @@ extension LocalHost: LocalFiles {
 extension LocalHost: SecretReader {
   func read(_ secret: SecretDeclaration) -> [UInt8] { secrets[secret.id] ?? [] }
 
-  /// What the image provides for the secret, or else a made-up value.
+  /// What the image provides for the secret.
   private func value(of secret: SecretDeclaration, _ plan: Plan, _ binding: Binding) async
-    -> [UInt8]
+    -> [UInt8]?
   {
     let code: String
     var key: String?
@@ -120,7 +126,6 @@ extension LocalHost: SecretReader {
       let entry = EnvironmentFile.lookUp(key, in: value) { _ in nil }
       value = if case .value(let text) = entry { Array(text.utf8) } else { [] }
     }
-    return value.count >= Limits.leastSecretBytes
-      ? value : Array("made-up-\(secret.name)-for-a-test".utf8)
+    return value.count >= Limits.leastSecretBytes ? value : nil
   }
 }

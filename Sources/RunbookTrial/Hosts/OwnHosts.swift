@@ -40,7 +40,7 @@ struct OwnHosts: TrialSite {
     let surveys = zip(binding.hosts, shells).map { host, shell in
       Survey(
         .host(host.name), shell: shell, image: nil, places: options.directories,
-        excuses: options.excuses)
+        excuses: options.excuses, descriptions: options.descriptions)
     }
     state = try ScratchDirectory()
     shared = TrialHosts(

@@ -17,12 +17,21 @@ struct Podman: Sendable {
 
   let name: String = "reprise-test-" + String(UInt32.random(in: 1 << 26...1 << 30), radix: 36)
 
+  /// Earlier ones can't give a container a fixed address in a network of our own.
+  private static let oldestVersion: Int = 4
+
   /// The command that removes all of it.
   var removal: String {
     "podman ps --all --quiet --filter label=\(name) | xargs -r podman rm --force --time 0; podman network rm \(name)"
   }
 
   static func image(_ name: String) async throws(TrialError) -> Image {
+    let version: String = try await run(["--version"])
+    if let found = version.firstMatch(of: /version ((\d+)\S*)/), Int(found.2) ?? 0 < oldestVersion {
+      throw .setUp(
+        "--image needs Podman \(oldestVersion) or later, and this is version \(Printable.text(String(found.1)))",
+        help: "install a newer one, as Debian 12 and Ubuntu 24.04 have, or use test hosts of your own with --on")
+    }
     let info = try await run([
       "info", "--format={{.Host.ServiceIsRemote}} {{.Store.GraphDriverName}}",
     ]).split(separator: " ")
@@ -93,6 +102,14 @@ struct Podman: Sendable {
     _ = try await Self.run(
       options + Self.limits + (network ?? ["--network=none"]) + [image.id, "-c", script, "sh"]
         + arguments)
+  }
+
+  /// systemd stops its services in order at this signal. A host that takes over a minute loses its power.
+  func shutDown(_ containers: [String]) async throws(TrialError) {
+    _ = try await Self.run(["kill", "--signal=RTMIN+3"] + containers)
+    let wait: [String] = ["wait", "--interval=50ms"] + containers
+    _ = await blocking { try? Program.run("podman", wait, seconds: 60) }
+    _ = try await Self.run(["stop", "--time=0"] + containers)
   }
 
   func remove(_ containers: [String]) async {

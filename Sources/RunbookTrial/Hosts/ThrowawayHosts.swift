@@ -74,7 +74,7 @@ actor ThrowawayHosts: TrialSite {
     let transport = SupervisedTransport(
       dialer: PodmanDialer(local: local, containers: containers, users: ground.users))
     self.transport = transport
-    var plan = sample.plan.forTrial.withoutReboots
+    var plan = sample.plan.forTrial.withoutReboots(areRehearsed: ground.hasSystemd)
     plan.origin.file = Path.join(RunbookCopy.directory, Path.name(of: plan.origin.file))
     let localHost = try await LocalHost(
       podman.name + "-local", shells[shells.count - 1], plan, ground.binding)
@@ -88,10 +88,14 @@ actor ThrowawayHosts: TrialSite {
     } catch {
       throw .command(error)
     }
-    let hosts = TrialHosts(
+    var hosts = TrialHosts(
       plan: plan, binding: ground.binding, transport: transport, files: localHost,
       secrets: localHost, store: store,
       surveys: surveys)
+    hosts.madeUpSecrets = localHost.madeUp
+    if ground.hasSystemd {
+      hosts.boot = { [self] (targets) throws(TrialError) in try await restart(targets) }
+    }
     // Nothing tells when the image's own command is ready.
     if !ground.hasSystemd, !Self.isShell(ground.image.command) {
       _ = try await hosts.lookUntilQuiet(for: .seconds(1), options.excuses)
@@ -109,6 +113,19 @@ actor ThrowawayHosts: TrialSite {
       "To enter \($0.name ?? "the local host"):  podman exec -it \($1) sh"
     }
       + ["To remove them:  " + podman.removal]
+  }
+
+  /// All go down before any comes up, as the hosts of a cluster may wait for each other.
+  private func restart(_ targets: [Target]) async throws(TrialError) {
+    let names: [String] = targets.compactMap { containers[$0] }
+    try await podman.shutDown(names)
+    _ = try await Podman.run(["start"] + names)
+    let all: [Target] = ground?.binding.hosts.map { .host($0.name) } ?? []
+    _ = try await Array(zip(all, shells)).filter { targets.contains($0.0) }.concurrentMap {
+      [self] (pair) throws(TrialError) in
+      await pair.1.close()
+      try await awaitBoot(pair.1, of: pair.0, isFirst: false)
+    }
   }
 
   private func disconnect() async {
@@ -178,7 +195,7 @@ actor ThrowawayHosts: TrialSite {
     let hasSystemd = host != nil && ground.hasSystemd
     let command = host == nil || Self.isShell(ground.image.command) ? [] : ground.image.command
     let script =
-      #"printf '%s\n' "$1" >>/etc/hosts; printf '%s\n' "$2" >/etc/reprise-host; shift 2; "#
+      #"[ -e /etc/reprise-host ] || { printf '%s\n' "$1" >>/etc/hosts; printf '%s\n' "$2" >/etc/reprise-host; }; shift 2; "#
       + (hasSystemd ? Self.systemd : #"[ $# = 0 ] || { "$@" & }; "# + Self.idle)
     let container = containers[destination.target] ?? ""
     try await podman.start(
@@ -186,14 +203,14 @@ actor ThrowawayHosts: TrialSite {
       hostName: String(Self.word(host?.name ?? "reprise-local").prefix(64)),
       address: host?.address ?? ground.localAddress, hasSystemd: hasSystemd, script: script,
       arguments: [hostsFile, columns] + command)
-    if hasSystemd { try await awaitBoot(shell, of: destination.target) }
+    if hasSystemd { try await awaitBoot(shell, of: destination.target, isFirst: rounds == 1) }
     if host == nil { _ = try await shell.run("mkdir -p " + RunbookCopy.directory) }
     return Survey(
       destination.target, shell: shell, image: ground.original, places: options.directories,
-      excuses: options.excuses)
+      excuses: options.excuses, descriptions: host == nil ? [:] : options.descriptions)
   }
 
-  private func awaitBoot(_ shell: ChannelShell, of host: Target) async throws(TrialError) {
+  private func awaitBoot(_ shell: ChannelShell, of host: Target, isFirst: Bool) async throws(TrialError) {
     let code = """
       reprise_end=$(($(date +%s) + 180))
       until case $(systemctl is-system-running) in running | degraded) ;; *) false ;; esac; do
@@ -208,7 +225,7 @@ actor ThrowawayHosts: TrialSite {
           "it needs a cgroup that this user may change; use cgroup v2 and a login session, or root")
     }
     let complaint = String(decoding: said, as: UTF8.self).trimmed
-    if rounds == 1 {
+    if isFirst {
       let failed = try await shell.run(
         "systemctl list-units --failed --plain --no-legend | cut -d ' ' -f 1")
       let units = String(decoding: failed, as: UTF8.self).split(separator: "\n").map(String.init)

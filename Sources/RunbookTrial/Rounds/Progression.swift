@@ -8,6 +8,10 @@ struct Progression: Sendable {
     case after(Instance)
     /// As the action with this number starts, counting from 1.
     case kill(Int)
+    /// The action fails there. Then the run is rolled back, or resumed to its end first.
+    case cut(Cut, resumes: Bool)
+    /// The hosts are booted after the whole run.
+    case boot
   }
 
   private let index: PlanIndex

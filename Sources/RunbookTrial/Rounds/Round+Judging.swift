@@ -9,6 +9,7 @@ extension Round {
     let hasCrossedPoint = outcome.hasCrossedPoint
     var isFirst = true
     while true {
+      await noteWhatIsCovered()
       outcome.verdict = outcome.timeline.verdict(excuses) {
         isSetAside($0, by: state.runID)
       } stays: { task in
@@ -18,7 +19,7 @@ extension Round {
       if hasUndoable, isFirst || !outcome.checks.isEmpty {
         judge(await run.askChecks(as: answers.first))
       }
-      let changes = outcome.verdict.leftovers.map(\.change).filter {
+      let changes = outcome.verdict.leftovers.filter { !$0.isUncompared }.map(\.change).filter {
         !reported.contains($0.item.name)
       }
       let checks = outcome.checks.filter { !reported.contains($0.key.name) }
@@ -35,6 +36,14 @@ extension Round {
       let late = try await run.hosts.look().filter { known.contains($0.item) }
       outcome.timeline.periods.append(Timeline.Period(work: [], changes: late))
       isFirst = false
+    }
+  }
+
+  func noteWhatIsCovered() async {
+    for survey in run.hosts.surveys {
+      let covered: Set<String> = await survey.covered
+      let isBooted: Bool = covered.contains("redis") && run.hosts.boot != nil
+      excuses.covered[survey.host] = covered.union(isBooted ? [Excuses.bootedRedis] : [])
     }
   }
 

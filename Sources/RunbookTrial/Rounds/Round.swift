@@ -27,6 +27,11 @@ actor Round {
     var repetition: Repetition?
     var stale: [Stale] = []
     var failure: RunFailure?
+    var aftermath: Aftermath = Aftermath()
+    /// How a cut action has left its items, once a resume has finished the run.
+    var results: [HostItem: ItemState?]?
+    var boot: Boot?
+    var outages: [Watch.Outage] = []
   }
 
   /// What a step's action did when it ran a second time.
@@ -44,10 +49,13 @@ actor Round {
   }
 
   let run: RoundRun
-  let excuses: Excuses
+  var excuses: Excuses
   let index: PlanIndex
   /// The step after which the run is rolled back; nil for the whole run.
   private let last: Instance?
+  private let interruption: Progression.Interruption?
+  private let watched: Set<StepPath>
+  private var watch: Watch?
   private(set) var progression: Progression
   var outcome: Outcome = Outcome()
   private var current: Timeline.Period = Timeline.Period(work: [], changes: [])
@@ -58,10 +66,11 @@ actor Round {
     (first: CheckAnswers, beforeLast: CheckAnswers?, afterUndo: CheckAnswers?) =
       (.init(), nil, nil)
   /// The end of what each action has printed.
-  private var printed: [AttemptKey: [UInt8]] = [:]
+  private(set) var printed: [AttemptKey: [UInt8]] = [:]
   private var problem: TrialError?
 
-  init(_ run: RoundRun, _ excuses: Excuses, interruption: Progression.Interruption?) {
+  init(_ run: RoundRun, _ excuses: Excuses, interruption: Progression.Interruption?, watching watched: Set<StepPath> = []) {
+    (self.interruption, self.watched) = (interruption, watched)
     (self.run, self.excuses, index) = (run, excuses, PlanIndex(run.hosts.plan))
     progression = Progression(index, interruption: interruption)
     last = if case .after(let step)? = interruption { step } else { nil }
@@ -73,43 +82,88 @@ actor Round {
   func play(isThrowaway: Bool, reported: Set<String>) async throws(TrialError) -> Outcome {
     answers.first = await run.askChecks(isPatient: true)
     outcome.firstAnswers = answers.first
-    _ = try await run.hosts.look()
+    watch = try await run.watch(watched)
+    let undone: RunState?
+    do {
+      _ = try await run.hosts.look()
+      undone = try await goForward(isThrowaway: isThrowaway) ? try await goBack() : nil
+    } catch {
+      _ = await watch?.end()
+      throw error
+    }
+    outcome.outages = await watch?.end() ?? []
+    guard let undone else { return outcome }
+    try await judge(undone, reported: reported)
+    guard isThrowaway, interruption == nil else { return outcome }
+    if outcome.isMixed, !outcome.hasCrossedPoint { try await findStale() }
+    if hasUndoable, !outcome.hasCrossedPoint { outcome.boot = try await boot(isAfterRollback: true) }
+    return outcome
+  }
 
+  /// Only runs the plan, without a snapshot. Nil if it has succeeded.
+  func runAlone() async throws(TrialError) -> RunFailure? {
+    let session: RunSession = try await journaled { () throws(JournalError) in try await run.begin() }
+    let (end, state) = await run.drive(session, commits: {
+      await self.keepOutput(of: $0)
+      return nil
+    }, reports: {})
+    return end == .ended(.succeeded) ? nil : RunFailure(end, state, isRollback: false, printed: printed)
+  }
+
+  /// Returns whether the run is to be rolled back.
+  private func goForward(isThrowaway: Bool) async throws(TrialError) -> Bool {
     var (end, state) = try await drive(
       try await journaled { () throws(JournalError) in try await run.begin() })
-    let id = state.runID
-    outcome.run = id
+    outcome.run = state.runID
     if last == nil, end == .journalFailed(TappedJournal.stop),
-      let session = try await journaled({ () throws(JournalError) in try await run.resume(id) })
+      let session = try await resume(state.runID, ResumeOptions())
     {
       (end, state) = try await drive(session)
+    }
+    var isAsPlanned: Bool = end == .ended(.succeeded) || end == .journalFailed(TappedJournal.stop)
+    if case .cut(let cut, let resumes)? = interruption,
+      let next = try await follow(cut, resumes: resumes, from: (end, state))
+    {
+      (state, isAsPlanned) = (next.state, true)
     }
     (outcome.done, outcome.actions, outcome.ran) = (
       progression.done, progression.actions, progression.ran
     )
     outcome.hasCrossedPoint = !state.barrier().isEmpty
-    guard end == .ended(.succeeded) || end == .journalFailed(TappedJournal.stop) else {
+    guard isAsPlanned else {
       outcome.failure = RunFailure(end, state, isRollback: false, printed: printed)
-      return outcome
+      return false
     }
-    if outcome.hasCrossedPoint, !isThrowaway { return outcome }
+    if interruption == .boot {
+      outcome.boot = try await boot(isAfterRollback: false)
+      return false
+    }
+    if outcome.hasCrossedPoint, !isThrowaway { return false }
     try await repeatLastAction()
+    return true
+  }
 
+  /// The run after its rollback; nil if that has failed.
+  private func goBack() async throws(TrialError) -> RunState? {
     progression.interruption = nil
-    if let session = try await journaled({ () throws(JournalError) in try await run.rollBack(id) })
-    {
-      (end, state) = try await drive(session)
-    }
+    let (id, store): (String, any RunStore) = (outcome.run, run.hosts.store)
+    guard let session = try await journaled({ () throws(JournalError) in try await run.rollBack(id) })
+    else { return try await journaled { () throws(JournalError) in try await store.state(of: id) } }
+    var (end, state) = try await drive(session)
+    if case .cut(let cut, _)? = interruption { (end, state) = try await insist(on: cut, from: (end, state)) }
     let isHalted =
       outcome.hasCrossedPoint
       && !state.tasks.values.contains { $0.isUndoneBadly || $0.doubt != nil }
     guard end == .ended(.rolledBack) || isHalted else {
       outcome.failure = RunFailure(end, state, isRollback: true, printed: printed)
-      return outcome
+      return nil
     }
-    try await judge(state, reported: reported)
-    if isThrowaway, last == nil, outcome.isMixed, !outcome.hasCrossedPoint { try await findStale() }
-    return outcome
+    return state
+  }
+
+  /// Nil if the run can't be resumed like that.
+  func resume(_ id: String, _ wish: ResumeOptions) async throws(TrialError) -> RunSession? {
+    try await journaled { () throws(JournalError) in try await run.resume(id, wish) }
   }
 
   private func journaled<Value>(_ work: () async throws(JournalError) -> Value)
@@ -118,7 +172,7 @@ actor Round {
     do throws(JournalError) { return try await work() } catch { throw .command(.journal(error)) }
   }
 
-  private func drive(_ session: RunSession) async throws(TrialError) -> (
+  func drive(_ session: RunSession) async throws(TrialError) -> (
     end: DriveEnd, state: RunState
   ) {
     let result = await run.drive(
@@ -130,11 +184,15 @@ actor Round {
 
   // MARK: - Snapshots
 
-  private func take(_ entries: [JournalEntry]) async -> Int? {
+  private func keepOutput(of entries: [JournalEntry]) {
     for entry in entries {
       guard case .outputReceived(let key, _, _, _, _) = entry.fact.event else { continue }
       printed[key] = Array((printed[key, default: []] + entry.output).suffix(4096))
     }
+  }
+
+  private func take(_ entries: [JournalEntry]) async -> Int? {
+    keepOutput(of: entries)
     let events = entries.map(\.fact.event)
     let count = progression.take(events)
     let starts = events.prefix(count ?? .max).contains {
@@ -143,11 +201,23 @@ actor Round {
     guard starts, progression.running != current.work else { return count }
     do {
       try await turn(to: progression.running)
+      try await rehearseReboots(among: events.prefix(count ?? .max))
       return count
     } catch {
       problem = error
       return 0
     }
+  }
+
+  /// The step itself does nothing. The engine finds its connection lost, and makes a new one.
+  private func rehearseReboots(among events: ArraySlice<Event>) async throws(TrialError) {
+    let hosts: [Target] = events.compactMap { event in
+      guard case .attemptStarted(let id, let attempt) = event, attempt.purpose == .forward,
+        index.step(id.step)?.standsForReboot == true
+      else { return nil }
+      return id.target.subject
+    }
+    if !hosts.isEmpty { try await run.hosts.boot?(hosts) }
   }
 
   private func beginReport() async {
@@ -186,6 +256,7 @@ actor Round {
     }
     if begun.contains(where: stays) { (hasKept, outcome.isMixed) = (true, hasUndoable) }
     current = Timeline.Period(work: work, changes: [])
+    watch?.turn(to: work)
   }
 
   private func askMidway() async throws(TrialError) -> CheckAnswers {
@@ -204,8 +275,9 @@ actor Round {
     }
     // A service that was restarted again may need a moment to be as it was.
     let changes = try await run.hosts.lookUntilQuiet(for: .milliseconds(400), excuses)
+    await noteWhatIsCovered()
     repetition.changes = Timeline(periods: [.init(work: [], changes: changes)])
-      .verdict(excuses) { _ in false }.leftovers.map(\.change)
+      .verdict(excuses) { _ in false }.leftovers.filter { !$0.isUncompared }.map(\.change)
     outcome.repetition = repetition
     let work = attempts.keys.map { Timeline.Work(task: $0, isRollback: false) }
     outcome.timeline.periods.append(Timeline.Period(work: Set(work), changes: changes))

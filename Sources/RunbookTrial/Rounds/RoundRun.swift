@@ -26,9 +26,8 @@ struct RoundRun: Sendable {
   }
 
   /// Nil if the run has ended.
-  func resume(_ run: String) async throws(JournalError) -> RunSession? {
-    try? await RunSession.resume(hosts.store, run: run, { _ in ResumeOptions() }, options: options)
-      .get()
+  func resume(_ run: String, _ wish: ResumeOptions) async throws(JournalError) -> RunSession? {
+    try? await RunSession.resume(hosts.store, run: run, { _ in wish }, options: options).get()
   }
 
   /// Nil if the run is rolled back already.
@@ -52,14 +51,39 @@ struct RoundRun: Sendable {
     -> CheckAnswers
   {
     let plan = hosts.plan.askingChecks(isPatient: isPatient)
-    var answers = await ask(plan)
+    var answers = await ask(plan).map(CheckAnswers.init) ?? CheckAnswers()
     let missing = earlier.holds.keys.filter { answers.holds[$0] == nil }
-    if !missing.isEmpty { answers.take(missing, from: await ask(plan.withoutConditions)) }
+    if !missing.isEmpty, let more = await ask(plan.withoutConditions) {
+      answers.take(missing, from: CheckAnswers(more))
+    }
     return answers
   }
 
-  private func ask(_ plan: Plan) async -> CheckAnswers {
-    guard plan.steps.contains(where: { !$0.checks.isEmpty }) else { return CheckAnswers() }
+  /// Begins to ask the checks of these steps, each on the first of its hosts.
+  func watch(_ steps: Set<StepPath>) async throws(TrialError) -> Watch? {
+    guard !steps.isEmpty, let state = await ask(hosts.plan.askingChecks(isPatient: false)) else { return nil }
+    var vault: SecretVault = SecretVault(state.plan.secrets, reader: hosts.secrets)
+    if let values = try? await vault.read(Set(state.plan.secrets.map(\.id))) { vault.keep(values) }
+    var questions: [(CheckAnswers.Question, HostInquiry, Exchange)] = []
+    for step in state.index.steps where steps.contains(Path.directory(of: step.path)) {
+      let ids: [TaskID] = state.tasks.keys.filter { $0.step == step.path }.sorted { $0.description < $1.description }
+      guard let id = ids.first, let check = step.checks.first, check.isAskedOnHost,
+        let exchange = ExchangeBuilder(state, vault).poll(for: id, key: "watch")
+      else { continue }
+      let destination: Destination = state.site(of: id).name.flatMap(hosts.binding.host).map(Destination.remote) ?? .local
+      do throws(TransportError) {
+        let host = try await HostInquiry.open(hosts.transport, to: destination, name: Self.newName(), clock: SystemClock())
+        questions.append((CheckAnswers.Question(task: TaskID(Path.directory(of: step.path)), check: check), host, exchange))
+      } catch {
+        throw .incomparable(destination.target, error.reason)
+      }
+    }
+    return Watch(questions)
+  }
+
+  /// The run that has asked them; nil if there are none.
+  private func ask(_ plan: Plan) async -> RunState? {
+    guard plan.steps.contains(where: { !$0.checks.isEmpty }) else { return nil }
     let person = Person.current
     let description = RunDescription(
       id: Self.newName(), runbook: plan.name, title: nil, operator: person.name,
@@ -77,7 +101,7 @@ struct RoundRun: Sendable {
     if state.outcome != .succeeded, let closing = try? RunOpening(closing: state, by: closer) {
       _ = await drive(closing, journal, nil)
     }
-    return CheckAnswers(state)
+    return state
   }
 
   /// Runs an attempt's guards and action again, as `if interrupted rerun` does.

@@ -5,16 +5,14 @@ import RunbookReport
 
 /// Turns what the rounds have seen into findings. Each difference is reported once, for the first round that shows it.
 struct TrialFindings {
-  private let index: PlanIndex
+  let index: PlanIndex
   private let redactor: Redactor
   /// For a step that fails.
   private let advice: @Sendable (Step?) -> String
   private(set) var all: [RehearsalFinding] = []
   /// The names of the items and checks that have a finding.
-  private(set) var reported: Set<String> = []
+  var reported: Set<String> = []
   private(set) var excused: Timeline.Verdict = Timeline.Verdict()
-
-  private static let mostItems: Int = 6
 
   init(_ plan: Plan, hiding redactor: Redactor, advice: @escaping @Sendable (Step?) -> String) {
     (index, self.redactor, self.advice) = (PlanIndex(plan), redactor, advice)
@@ -34,6 +32,8 @@ struct TrialFindings {
   mutating func add(_ round: Round.Outcome, of last: Instance?, when: String, usual: Round.Outcome)
   {
     if let failure = round.failure { return add(failure, when: when) }
+    add(round.outages)
+    add(round.boot)
     // A rollback is not to blame for what a second run of the action has done.
     if let last, let repetition = round.repetition {
       let results = usual.timeline.results(of: last).map { item, state in
@@ -44,7 +44,8 @@ struct TrialFindings {
     excused.noise.formUnion(round.verdict.noise)
     excused.ignored.formUnion(round.verdict.ignored)
     excused.kept.merge(round.verdict.kept) { first, _ in first }
-    let new = round.verdict.leftovers.filter { !reported.contains($0.change.item.name) }
+    addUncompared(round.verdict.leftovers)
+    let new = round.verdict.leftovers.filter { !reported.contains($0.change.item.name) && !$0.isUncompared }
     for step in new.map(\.step).withoutRepeats {
       add(new.filter { $0.step == step }, of: step, when: when)
     }
@@ -56,7 +57,7 @@ struct TrialFindings {
         RehearsalFinding(
           step: stale.step,
           text: "it puts an earlier change into effect, which stays in effect after the rollback",
-          details: Self.lines(of: stale.changes) + Set(checks).sorted(),
+          details: ChangeList(stale.changes).lines + Set(checks).sorted(),
           remedy: "run its code as the `apply` of that change, or in that step's `rollback` too"))
     }
   }
@@ -119,8 +120,26 @@ struct TrialFindings {
       RehearsalFinding(
         step: repetition.step,
         text: "it has `\(claim)`, but a second run changes \(Self.hosts(of: changes))",
-        details: Self.lines(of: changes), remedy: remedy))
+        details: ChangeList(changes).lines, remedy: remedy))
     return true
+  }
+
+  /// One finding for each server whose files have changed, and whose data nothing has compared.
+  private mutating func addUncompared(_ leftovers: [Timeline.Leftover]) {
+    for leftover in leftovers where leftover.isUncompared {
+      guard let store = DataStore.holding(leftover.change.item.name),
+        reported.insert(store.directory).inserted
+      else { continue }
+      let changes: [HostChange] = leftovers.map(\.change).filter {
+        DataStore.holding($0.item.name) == store
+      }
+      add(
+        RehearsalFinding(
+          text: "the data of \(store.title) on \(Self.hosts(of: changes)) may have changed, and can't be compared",
+          details: ["\(Words.count(changes.count, "file")) in \(store.directory) changed, and there is no dump from both ends"],
+          remedy: "give a command that prints that data:  --describe \(store.directory)='COMMAND'"
+            + Self.hint(store.directory)))
+    }
   }
 
   private mutating func add(_ leftovers: [Timeline.Leftover], of step: StepPath?, when: String) {
@@ -146,8 +165,8 @@ struct TrialFindings {
       }
     add(
       RehearsalFinding(
-        step: step, text: text + when, details: Self.lines(of: changes),
-        remedy: fix + Self.hint(changes[0].item.name)))
+        step: step, text: text + when, details: ChangeList(changes).lines,
+        remedy: fix + Self.hint(ChangeList(changes).first ?? changes[0].item.name)))
   }
 
   private mutating func add(_ checks: [CheckAnswers.Question: Bool], when: String, isError: Bool) {
@@ -172,26 +191,12 @@ struct TrialFindings {
     }
   }
 
-  private static func hint(_ name: String) -> String {
+  static func hint(_ name: String) -> String {
     "\nif it does not matter:  --ignore "
       + Printable.text(ShellQuoting.word(Excuses.pattern(for: name)))
   }
 
-  private static func hosts(of changes: [HostChange]) -> String {
+  static func hosts(of changes: [HostChange]) -> String {
     Words.list(Set(changes.map(\.item.host)).sorted().map { $0.name ?? "the local host" })
-  }
-
-  /// One host's example of each item, without what is inside a directory that has come or gone.
-  private static func lines(of changes: [HostChange]) -> [String] {
-    var shown: [HostChange] = []
-    var hidden = 0
-    for change in changes where change.item.name != shown.last?.item.name {
-      let isInside = shown.contains {
-        ($0.before == nil || $0.after == nil) && change.item.name.hasPrefix($0.item.name + "/")
-      }
-      if isInside { continue }
-      if shown.count < mostItems { shown.append(change) } else { hidden += 1 }
-    }
-    return shown.flatMap(\.lines) + (hidden > 0 ? ["… and \(hidden) more"] : [])
   }
 }

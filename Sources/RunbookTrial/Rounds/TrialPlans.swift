@@ -25,12 +25,16 @@ extension Plan {
     return plan
   }
 
-  /// A container can't reboot, and the checks of a reboot would wait for it.
-  var withoutReboots: Plan {
+  /// A container can't reboot itself, and the checks of a reboot would wait for another kernel.
+  ///
+  /// - Parameter areRehearsed: the round boots the host when such a step starts.
+  func withoutReboots(areRehearsed: Bool) -> Plan {
     mapSteps { step in
       guard step.reboots else { return step }
       var step = step
-      (step.action, step.checks, step.unless, step.retry) = (nil, [], [], nil)
+      let action: Action? = areRehearsed ? .run(Code(text: Step.rebootCode, origin: step.origin)) : nil
+      (step.action, step.checks, step.unless, step.retry) = (action, [], [], nil)
+      if areRehearsed { (step.rollback, step.rerunIfInterrupted) = (.refused("a reboot"), true) }
       return step
     }
   }
@@ -129,6 +133,10 @@ extension Parallel {
 
 extension Step {
   var reboots: Bool { if case .reboot? = action { true } else { false } }
+
+  fileprivate static let rebootCode: String = ": the test has booted this host"
+
+  var standsForReboot: Bool { action?.code?.text == Self.rebootCode }
 
   /// Read-only steps: one for its outputs, under its own path, and one for each check.
   fileprivate func takenApart(isPatient: Bool) -> [Step] {

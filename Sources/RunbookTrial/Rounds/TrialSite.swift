@@ -13,8 +13,8 @@ protocol TrialSite: Sendable {
 
 /// Everything that a run touches. A round has no other way to the world.
 struct TrialHosts: Sendable {
-  let plan: Plan
-  let binding: Binding
+  var plan: Plan
+  var binding: Binding
   let transport: any Transport
   let files: any LocalFiles
   let secrets: any SecretReader
@@ -23,6 +23,10 @@ struct TrialHosts: Sendable {
   /// The runbook's files, and the options that a later `reprise rollback` needs.
   var sources: [String: String] = [:]
   var connection: [String] = []
+  /// Shuts these hosts down, and returns when they are up again. Nil for hosts that the trial can't boot.
+  var boot: (@Sendable ([Target]) async throws(TrialError) -> Void)?
+  /// The secrets for which the test has no real value.
+  var madeUpSecrets: [String] = []
 
   /// Takes a snapshot of all hosts.
   func look() async throws(TrialError) -> [HostChange] {
@@ -39,7 +43,7 @@ struct TrialHosts: Sendable {
       try? await Task.sleep(for: pause)
       let more = try await look()
       all += more
-      if more.allSatisfy({ excuses.reason(for: $0) != nil }) { break }
+      if more.allSatisfy({ excuses.reason(for: $0.item.name) ?? excuses.reason(for: $0) != nil }) { break }
     }
     return all
   }

@@ -83,7 +83,7 @@ struct TestedRunbook {
           continue
         }
         if let real {
-          result.trial = try await real.run(test, of: loaded, on: binding)
+          result.trial = try await real.run(test, of: loaded, on: binding, from: inventory)
           result.findings = result.trial?.findings ?? []
         } else {
           let invented = try await InventedOutputs(for: test, isWritten: !isImplied, loaded.plan, binding)

@@ -33,6 +33,28 @@ struct TrialOptions: ParsableArguments {
     help: ArgumentHelp(
       "How many times to kill and resume the run. (default: 3 with --on, else 0)", valueName: "n"))
   var kills: Int?
+  @Option(
+    help: ArgumentHelp(
+      "How many times to make an action fail at one of its commands, and then roll back or resume. (default: 8 with --image, else 0)",
+      valueName: "n"))
+  var cuts: Int?
+  @Flag(help: "Stop after every step, and cut every action at every command.")
+  var exhaustive: Bool = false
+  @Option(
+    help: ArgumentHelp(
+      "A step whose checks must hold during the whole run and its rollback; may be repeated.", valueName: "step"))
+  var watch: [String] = []
+  @Option(
+    help: ArgumentHelp(
+      "Compare what this command prints on each host too. A directory as its name is then left to it; may be repeated.",
+      valueName: "name=command"))
+  var describe: [String] = []
+  @Option(
+    help: ArgumentHelp("With --image: a runbook that gives the hosts their starting state.", valueName: "name"))
+  var prepare: String?
+  @Option(
+    help: ArgumentHelp("Leave out these steps or phases, comma-separated; may be repeated.", valueName: "step"))
+  var skip: [String] = []
   @Flag(help: "With --image: stop at the first failed round, and keep its containers.")
   var keep: Bool = false
   @Flag(help: "With --image: start every host of a large group.")
@@ -46,15 +68,22 @@ struct TrialOptions: ParsableArguments {
 
   func validate() throws {
     if image != nil, on != nil { throw ValidationError("--image and --on exclude each other") }
-    if keep || allHosts, image == nil {
-      throw ValidationError("--keep and --all-hosts require --image")
+    if keep || allHosts || prepare != nil, image == nil {
+      throw ValidationError("--keep, --all-hosts and --prepare require --image")
+    }
+    if !isReal, cuts != nil || exhaustive || !(watch + describe + skip).isEmpty {
+      throw ValidationError("--cuts, --exhaustive, --watch, --describe and --skip require --image or --on")
+    }
+    if cuts ?? 0 < 0 { throw ValidationError("--cuts takes a number from 0") }
+    if describe.contains(where: { $0.wholeMatch(of: /(?s)[\w\/.\-]+=.*\S.*/) == nil }) {
+      throw ValidationError("--describe takes NAME=COMMAND, such as /var/lib/etcd='etcdctl get --prefix \"\"'")
     }
     if !isReal, stops != nil || !ignore.isEmpty {
       throw ValidationError("--stops and --ignore require --image or --on")
     }
     if let pattern = ignore.first(where: { !Excuses.isValid($0) }) {
       throw ValidationError(
-        "--ignore \(Printable.text(pattern)) matches nothing: start it with /, *, service:, port:, postgres:, redis: or check:"
+        "--ignore \(Printable.text(pattern)) matches nothing: start it with /, *, service:, port:, package:, state:, postgres:, mysql:, redis: or check:"
       )
     }
   }
@@ -78,7 +107,7 @@ struct TrialOptions: ParsableArguments {
     }
   }
 
-  func run(_ test: TestCase, of loaded: RunbookDirectory.Loaded, on binding: Binding) async throws
+  func run(_ test: TestCase, of loaded: RunbookDirectory.Loaded, on binding: Binding, from inventory: String?) async throws
     -> Trial.Result
   {
     let place: Trial.Place
@@ -93,9 +122,29 @@ struct TrialOptions: ParsableArguments {
       place = .own(hosts.access, connection: hosts.kept, asksSudoPassword: hosts.askSudoPassword)
     }
     let name = loaded.plan.name
-    return try await Trial.run(test, of: loaded, on: binding, options.trial(at: place)) {
+    let skipped: [String] = options.skip.flatMap { $0.pieces(between: ",") }.map(\.trimmed)
+    var trial: Trial.Options = options.trial(at: place)
+    trial.watched = Set(try options.watch.map { try Self.watched($0, in: loaded.plan) })
+    if let other = options.prepare {
+      let prepared = try RunbookDirectory.load(other, in: Path.directory(of: loaded.plan.origin.file))
+      let inputs: [String: String] = test.inputs.filter { name, _ in prepared.plan.inputs.contains { $0.name == name } }
+      trial.preparation = (prepared.plan, try RunbookDirectory.bind(prepared, inventory: inventory, inputs: inputs).binding)
+    }
+    let narrowed: Binding = try binding.narrowed(to: StepSelection(only: [], skip: skipped, startAt: nil), loaded.plan)
+    return try await Trial.run(test, of: loaded, on: narrowed, trial) {
       Output.error.write(Printable.text("\(name): \($0)") + "\n")
     }
+  }
+
+  private static func watched(_ name: String, in plan: Plan) throws(CommandError) -> StepPath {
+    let steps: [TaskID] = PlanIndex(plan).steps.filter { !$0.checks.isEmpty }.map { TaskID($0.path) }
+    let named: [StepPath] = TaskName(name).fitting(steps).map(\.step)
+    guard named.count == 1 else {
+      throw .usage(
+        "--watch \(name) does not name one step of \(plan.name) that has a check",
+        help: steps.isEmpty ? "add a step that checks the service" : "choose among " + Words.list(steps.map(\.step), most: 12))
+    }
+    return named[0]
   }
 }
 
@@ -103,8 +152,13 @@ extension TrialOptions {
   fileprivate func trial(at place: Trial.Place) -> Trial.Options {
     // On the user's hosts, `--kills 0` has always meant a single run.
     let isSingle = on != nil && kills == 0
-    return Trial.Options(
+    var options = Trial.Options(
       place: place, directories: compare.unlessEmpty ?? (on == nil ? ["/"] : Self.ownDirectories),
-      ignoring: ignore, steps: stops ?? (isSingle ? 0 : 12), kills: kills ?? (on == nil ? 0 : 3))
+      ignoring: ignore, steps: stops ?? (exhaustive ? .max : isSingle ? 0 : 12), kills: kills ?? (on == nil ? 0 : 3))
+    options.cuts = cuts ?? (exhaustive ? .max : on == nil ? 8 : 0)
+    for parts in describe.map({ $0.pieces(between: "=", maxSplits: 1) }) {
+      options.descriptions[parts[0].count > 1 ? parts[0].replacing(/\/+$/, with: "") : parts[0]] = parts[1]
+    }
+    return options
   }
 }

@@ -1,0 +1,88 @@
+"""`reprise test --image` gives the sample runbooks their verdicts: `m…` has one mistake, and `c…` is correct."""
+
+import re
+import shutil
+
+import engines
+import pytest
+from engine_machine import HERE, run
+from served import ROOT
+from throwaway import Bench
+
+SAMPLES = HERE / "samples"
+pytestmark = pytest.mark.soak
+
+MARIADB = """hosts db where role == "mysql"
+shell `sql() { mariadb --batch -e "$1"; }`"""
+SEED = """runbook seed { %s
+  step seed on db {
+    run `sql "create database shop; create table shop.orders (id int auto_increment primary key, total int);
+      insert into shop.orders (total) values (10), (20)"`
+    no rollback "the starting state"
+  }
+}"""
+
+
+@pytest.fixture(scope="module")
+def engine():
+    with engines.podman() as engine:
+        archive = run(ROOT / "lab/examples-image", SAMPLES, timeout=1800).strip()
+        engine.load(shutil.copy(archive, engine.machine.state))
+        yield engine
+
+
+@pytest.fixture
+def bench(engine):
+    return Bench(engine, "examples")
+
+
+def verdict(bench, name, *options, status):
+    said = bench.reprise(name, f"--runbooks={SAMPLES}", "--image=examples", *options, status=status)
+    print(said)
+    return said
+
+
+@pytest.mark.parametrize(
+    "name, options",
+    [("c02-install-agent", []), ("c09-redis", []), ("c10-rolling-release", ["--watch=before"])],
+)
+def test_a_correct_runbook_passes(bench, name, options):
+    verdict(bench, name, *options, status=0)
+
+
+@pytest.mark.parametrize(
+    "name, options, cause",
+    [
+        ("m01-hold-lost", [], r"✗ upgrade: .*\n +package:shop  hold lost"),
+        ("m04-not-enabled", [], r"✗ start: after the run and a boot.*\n +service:worker  no longer"),
+        ("m12-half-done", [], r"✗ publish: if it fails.*\n.*\n +/srv/docs  is missing"),
+        ("m19-no-drain", ["--watch=before"], r"✗ workers\S*: the service is away: \d+ of \d+"),
+    ],
+)
+def test_a_mistake_is_found_with_its_cause(bench, name, options, cause):
+    assert re.search(cause, verdict(bench, name, *options, status=1))
+
+
+def test_rows_and_grants_of_mariadb_are_compared(bench):
+    bench.write("runbooks/hosts.csv", "name,address,role\ndb-1,127.0.9.1,mysql\n")
+    bench.write("runbooks/seed.runbook", SEED % MARIADB)
+    steps = f"""{MARIADB}
+    step add on db {{ run `sql "insert into shop.orders (total) values (30)"` rollback `sql "delete from shop.orders %s"` }}
+    step user on db {{ run `sql "create user reports"` rollback `sql "%s"` }}"""
+    options = ["--prepare=seed", "--stops=0"]
+    notes = bench.test(steps % ("where total = 30", "drop user reports"), *options, status=0)
+    assert "MariaDB" in notes
+    failure = bench.test(steps % ("", "select 1"), *options, status=1)
+    assert "mysql:/shop/table-data/orders" in failure and "(1,10)" in failure
+    assert "mysql:grants" in failure
+
+
+def test_a_reboot_step_is_rehearsed(bench):
+    steps = """step start on web { run `systemctl %s worker` no rollback "a test" }
+    step boot on web { reboot }
+    step up on web { check `systemctl is-active worker || exit 1` }"""
+    unit = r"""step unit on web { write "/etc/systemd/system/worker.service" {
+      content "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n" } }
+    """
+    bench.test(unit + steps % "enable --now", "--stops=0", status=0)
+    assert bench.test(unit + steps % "start", "--stops=0", status=1).startswith("up: ")
