@@ -14,7 +14,8 @@ package struct ClosingText {
   private var isForObserver: Bool = false
 
   package init(
-    _ state: RunState, status: RunSummary.State, clock: ClockText, commands: Commands, now: Timestamp,
+    _ state: RunState, status: RunSummary.State, clock: ClockText, commands: Commands,
+    now: Timestamp,
     evidence: RunEvidence
   ) {
     self.state = state
@@ -39,22 +40,28 @@ package struct ClosingText {
   /// A command that the runbook suggests gets the options that it can't know.
   private func completed(_ line: String) -> String {
     if StatedResult.isCommand(line, for: run) { return commands.completing(line) }
-    guard let match = line.wholeMatch(of: #/( *)reprise run ((?:[\w\-]+/)*[\w\-]+)/#) else { return line }
+    guard let match = line.wholeMatch(of: #/( *)reprise run ((?:[\w\-]+/)*[\w\-]+)/#) else {
+      return line
+    }
     return match.1 + commands.begin(match.2, beside: state)
   }
 
-  private var status: [Line] { StillChangedText(changed: situation.stillChanged, state: state).exposed + account }
+  private var status: [Line] {
+    StillChangedText(changed: situation.stillChanged, state: state).exposed + account
+  }
 
   private var account: [Line] {
     switch situation.status {
     case .running:
       [
         awaited.lines(now: now), leftBehind.hosts, owed,
-        WaitingText(state: state, commands: commands).lines(situation.waitingChecks, now: now), alternatives,
+        WaitingText(state: state, commands: commands).lines(situation.waitingChecks, now: now),
+        alternatives,
         questions.asked(state.questions),
       ].flatMap(\.self)
     case .interrupted:
-      cause + leftBehind.lines + owed + last("was interrupted", ": its process died. To continue:  ")
+      cause + leftBehind.lines + owed
+        + last("was interrupted", ": its process died. To continue:  ")
     case .stopped(let reason): cause + lines(stopped: reason)
     case .ended(let outcome): lines(ended: outcome)
     }
@@ -70,7 +77,9 @@ package struct ClosingText {
   }
 
   private func lines(ended outcome: RunOutcome) -> [Line] {
-    if let record = state.description?.notStarted { return [Line("Nothing was started: " + record.reason)] }
+    if let record = state.description?.notStarted {
+      return [Line("Nothing was started: " + record.reason)]
+    }
     // A closed run names its unfinished actions with their hosts.
     return cause + (outcome == .closed ? leftBehind.survivors + leftBehind.hosts : leftBehind.lines)
       + lines(of: outcome) + LockText(state).lines + copied
@@ -87,13 +96,16 @@ package struct ClosingText {
     }
   }
 
-  private var hasFailedLift: Bool { situation.stillChanged.exposed.contains { state.tasks[$0.task]?.isUndoneBadly == true } }
+  private var hasFailedLift: Bool {
+    situation.stillChanged.exposed.contains { state.tasks[$0.task]?.isUndoneBadly == true }
+  }
 
   private var tellsFailures: Bool {
     switch situation.status {
     case .ended(.failed): !state.isRollbackHalted || state.isDeadEnd || hasFailedNow
     case .ended(.rolledBack): hasFailedNow
-    case .interrupted, .ended(.rollbackFailed), .stopped(.answered), .stopped(.blackout), .stopped(.detached),
+    case .interrupted, .ended(.rollbackFailed), .stopped(.answered), .stopped(.blackout),
+      .stopped(.detached),
       .stopped(.inDoubt), .stopped(.hostUnreachable):
       true
     default: false
@@ -101,7 +113,9 @@ package struct ClosingText {
   }
 
   /// Whether the lines leave something to `show`. Whoever decides a doubt needs all of it.
-  private var isBrief: Bool { !isForObserver && tellsFailures && situation.status != .stopped(.inDoubt) }
+  private var isBrief: Bool {
+    !isForObserver && tellsFailures && situation.status != .stopped(.inDoubt)
+  }
 
   /// The alternatives that are no choice of how to go on.
   private var leftToShow: [NextCommand] {
@@ -118,7 +132,9 @@ package struct ClosingText {
 
   private var pointer: [Line] {
     guard isBrief, !leftToShow.isEmpty || failureText.hasTrace else { return [] }
-    let lead: String = leftToShow.contains(.rollback) ? "Rollback and more:  " : leftToShow.isEmpty ? "Details:  " : "Other ways on:  "
+    let lead: String =
+      leftToShow.contains(.rollback)
+      ? "Rollback and more:  " : leftToShow.isEmpty ? "Details:  " : "Other ways on:  "
     return Line(lead, .quiet).ending(with: commands.show(run), tone: .quiet)
   }
 
@@ -128,18 +144,24 @@ package struct ClosingText {
 
   private var awaited: AwaitedText { AwaitedText(state: state, commands: commands) }
   private var leftBehind: LeftBehindText { LeftBehindText(situation, state) }
-  private var questions: QuestionText { QuestionText(state: state, clock: clock, commands: commands) }
-  private var notUndone: [Line] { StillChangedText(changed: situation.stillChanged, state: state).notUndone }
+  private var questions: QuestionText {
+    QuestionText(state: state, clock: clock, commands: commands)
+  }
+  private var notUndone: [Line] {
+    StillChangedText(changed: situation.stillChanged, state: state).notUndone
+  }
   private var owed: [Line] { StillChangedText(changed: situation.stillChanged, state: state).owed }
 
   private func lines(of outcome: RunOutcome) -> [Line] {
     switch outcome {
     case .succeeded:
-      return results + notUndone + StillChangedText(changed: situation.stillChanged, state: state).afterSuccess + [success]
+      return results + notUndone
+        + StillChangedText(changed: situation.stillChanged, state: state).afterSuccess + [success]
     case .failed where situation.failures.isVerdict && !state.isRollbackHalted:
       return notUndone + owed + noReturn + alternatives + last("ended", ". To look again:  ")
     case .failed where situation.failures.adviseNewRun && !state.isRollbackHalted:
-      return notUndone + owed + noReturn + alternatives + last("stopped", ". After fixing it, start again:  ")
+      return notUndone + owed + noReturn + alternatives
+        + last("stopped", ". After fixing it, start again:  ")
     case .failed where state.isDeadEnd:
       let what =
         situation.next.main == .rollback
@@ -152,21 +174,25 @@ package struct ClosingText {
         + last("stopped its rollback", ". To run forward again:  ")
     case .failed where state.hasFinalMisselection:
       return notUndone + owed + noReturn + alternatives
-        + last("stopped", "; a resume reads only `lasting` outputs again. After fixing it, start again:  ")
+        + last(
+          "stopped",
+          "; a resume reads only `lasting` outputs again. After fixing it, start again:  ")
     case .failed where situation.next.main == .startAgain(on: nil):
       let kept = state.hasSomethingToUndo ? "; its changes stay unless you roll it back" : ""
       return notUndone + owed + noReturn + alternatives
         + last("stopped", "\(kept). A new run asks if it must:  ")
     case .failed where situation.next.main == .rewindKept:
-      return notUndone + owed + noReturn + alternatives + last("stopped", ". To undo that phase, and go on without it:  ")
+      return notUndone + owed + noReturn + alternatives
+        + last("stopped", ". To undo that phase, and go on without it:  ")
     case .failed:
       let lead =
         situation.next.main == .startAgain(on: [])
         ? ". To start again without --limit:  "
         : situation.next.main != .resumeAdopting
-        ? ". After fixing it:  "
-        : state.lacksPrecondition
-          ? ". After giving that step another host:  " : ". To go on without that value, edit the runbook, then:  "
+          ? ". After fixing it:  "
+          : state.lacksPrecondition
+            ? ". After giving that step another host:  "
+            : ". To go on without that value, edit the runbook, then:  "
       return notUndone + owed + noReturn + alternatives + last("stopped", lead)
     case .cancelled:
       let by = state.cancelledBy.map { " by \($0)" } ?? ""
@@ -177,7 +203,8 @@ package struct ClosingText {
     case .rolledBack:
       let isWhole = !situation.stillChanged.isPartial
       let hasUndone: Bool = state.tasks.values.contains(where: \.isUndoneWell)
-      let what = isWhole ? "is rolled back" : hasUndone ? "is partly rolled back" : "has undone nothing"
+      let what =
+        isWhole ? "is rolled back" : hasUndone ? "is partly rolled back" : "has undone nothing"
       guard situation.failures.contains(where: { !$0.isRollback && !$0.isCancelled }) else {
         return notUndone + last(what, ". To start again:  ")
       }
@@ -233,28 +260,39 @@ package struct ClosingText {
   }
 
   private func lines(offering command: NextCommand) -> [Line] {
-    func offer(_ lead: String) -> [Line] { Line(lead + ":  ").ending(with: commands.text(of: command, state)) }
+    func offer(_ lead: String) -> [Line] {
+      Line(lead + ":  ").ending(with: commands.text(of: command, state))
+    }
     switch command {
     case .rollback:
-      return offer(RollbackPreview(state).isComplete ? "To roll back" : "To undo the steps that can be undone")
+      return offer(
+        RollbackPreview(state).isComplete ? "To roll back" : "To undo the steps that can be undone")
     case .rollbackPastPointOfNoReturn: return NoReturnText(state, commands: commands).overrideHint
     case .actAgain(let names): return offer(Self.notRepeated(names) + ". To run it again")
     case .finishedByHand(let names): return offer("If you finish \(Words.list(names)) by hand")
     case .skipRollback where state.reinstated.contains { state.tasks[$0]?.hasFailed == true }:
       return offer("To roll back without that temporary change")
     case .skipRollback: return offer("To leave that change in place and continue")
-    case .unlock(let holder): return offer("Only if run \(holder) no longer runs, and its state is lost")
+    case .unlock(let holder):
+      return offer("Only if run \(holder) no longer runs, and its state is lost")
     case .close where !situation.stillChanged.exposed.isEmpty:
-      return offer("To undo only \(Words.list(situation.stillChanged.exposed.map(\.task.step).withoutRepeats)), and end the run for good")
+      return offer(
+        "To undo only \(Words.list(situation.stillChanged.exposed.map(\.task.step).withoutRepeats)), and end the run for good"
+      )
     case .close: return offer("To leave everything as it is")
     case .resumeWithout, .rollbackWithout: return awaited.offer(command)
-    case .resumeOverriding([.skippedGuard]) where state.lacksApproval: return offer("To continue without that approval")
-    case .resumeOverriding([.missedStep]), .resumeOverriding([.skippedGuard]): return offer("To continue without that step")
-    case .resumeOverriding([.shortList]): return offer("To continue with the list of the other hosts")
+    case .resumeOverriding([.skippedGuard]) where state.lacksApproval:
+      return offer("To continue without that approval")
+    case .resumeOverriding([.missedStep]), .resumeOverriding([.skippedGuard]):
+      return offer("To continue without that step")
+    case .resumeOverriding([.shortList]):
+      return offer("To continue with the list of the other hosts")
     case .resumeOverriding([.lastingCheck]): return offer("Run \(run) can continue anyway with")
-    case .resumeOverriding([.rollbackLock]): return offer("Only a lock is needed there. To roll back without it")
+    case .resumeOverriding([.rollbackLock]):
+      return offer("Only a lock is needed there. To roll back without it")
     case .startAgain(let others?):
-      return offer("To start again without " + (state.binding.hosts.count - others.count == 1 ? "it" : "them"))
+      return offer(
+        "To start again without " + (state.binding.hosts.count - others.count == 1 ? "it" : "them"))
     default: return offer("To " + ReportWords(.en).meaning(of: command, in: state))
     }
   }
@@ -270,9 +308,13 @@ package struct ClosingText {
     switch reason {
     case .answered: return owed + last("stopped", ", and has its answer. To continue now:  ")
     case .rewound: return owed + last("has rewound", ". To continue with the edited runbook:  ")
-    case .deferred(let until): return DeferralText(state: state, until: until, clock: clock, commands: commands).lines
+    case .deferred(let until):
+      return DeferralText(state: state, until: until, clock: clock, commands: commands).lines
     case .blackout(let blackout):
-      let lead = blackout.safeguards.isEmpty ? "To start it now" : blackout.isAboutOtherRuns ? "To see which" : "To continue when it is open"
+      let lead =
+        blackout.safeguards.isEmpty
+        ? "To start it now"
+        : blackout.isAboutOtherRuns ? "To see which" : "To continue when it is open"
       return owed + alternatives + last("stopped", ": \(blackout.reason). \(lead):  ")
     case .detached where situation.next.main == .resumeOnAllHosts:
       let hosts = Words.list(state.deferredHosts)
@@ -293,7 +335,9 @@ package struct ClosingText {
         head.append("backups that it needs are gone.")
       } else if state.doubts.allSatisfy({ $0.doubt == .changed || $0.doubt == .edited }) {
         head.append("its files have been modified since.")
-      } else if state.doubts.allSatisfy({ [.actionUnfinished, .undrainsLostHost].contains($0.doubt) }) {
+      } else if state.doubts.allSatisfy({
+        [.actionUnfinished, .undrainsLostHost].contains($0.doubt)
+      }) {
         head.append("it needs your decision.")
       } else {
         head.append(count == 1 ? "one task is in doubt." : "\(count) tasks are in doubt.")
@@ -309,7 +353,9 @@ package struct ClosingText {
     case .waitingForPerson:
       let asksValue = state.questions.first.flatMap { state.index.step($0.step)?.askedValue } != nil
       return owed + questions.waiting
-        + (asksValue ? last("paused for an answer", ". To answer:  ") : last("paused for approval", ". To approve:  "))
+        + (asksValue
+          ? last("paused for an answer", ". To answer:  ")
+          : last("paused for approval", ". To approve:  "))
     case .denied:
       let by = state.owner.denied.map { " by \($0.by)" } ?? ""
       let what = state.owner.denied.map { $0.task.step + " was denied" } ?? "it was denied"
@@ -324,7 +370,8 @@ package struct ClosingText {
     case .queued: return withMainCommand(Line("Run \(run) is waiting for a standby. To see it:  "))
     case .copied: return withMainCommand(Line("Run \(run) was copied and continues there:  "))
     case .lacking(let what):
-      return owed + last("stopped", ": its standby is missing something: \(what). To continue here:  ")
+      return owed
+        + last("stopped", ": its standby is missing something: \(what). To continue here:  ")
     }
   }
 
@@ -335,7 +382,8 @@ package struct ClosingText {
     line.append(" " + host, .strong)
     line.append(": " + holder)
     let remedy: Line = Detail.toDo.line("let the holder finish, or cancel it where it was started")
-    return [line, remedy] + owed + alternatives + last("stopped", ". Once it is released:  ") + LockText(state).lines
+    return [line, remedy] + owed + alternatives + last("stopped", ". Once it is released:  ")
+      + LockText(state).lines
   }
 
   /// For an interrupted run whose journal can't be written; all earlier events are safe.
@@ -349,12 +397,19 @@ package struct ClosingText {
   private var success: Line {
     var line = Line()
     line.append(ShownState.done.glyph)
-    line.append(" " + (state.plan.title ?? state.plan.name) + (state.identity.environment.map { " in " + $0 } ?? ""), .strong)
+    line.append(
+      " " + (state.plan.title ?? state.plan.name)
+        + (state.identity.environment.map { " in " + $0 } ?? ""), .strong)
     let notRun = Set(situation.skippedByLimit + situation.notSelected)
     let skipped = notRun.count
-    line.append(" · run \(run) done in \(length): " + Words.count(state.index.steps.count(where: { $0.rollbackBlock == nil && !notRun.contains($0.path) }), "step"))
+    line.append(
+      " · run \(run) done in \(length): "
+        + Words.count(
+          state.index.steps.count(where: { $0.rollbackBlock == nil && !notRun.contains($0.path) }),
+          "step"))
     let lost = state.namesLeftBehind
-    let count: Int = Set(state.tasks.keys.compactMap(\.host)).intersection(state.remainingHosts).count
+    let count: Int = Set(state.tasks.keys.compactMap(\.host)).intersection(state.remainingHosts)
+      .count
     if count > 0 { line.append(" on " + Words.count(count, "host")) }
     if !lost.isEmpty { line.append("," + Words.without(lost), .attention) }
     if skipped > 0 { line.append(", \(skipped) not run", .attention) }
@@ -365,12 +420,15 @@ package struct ClosingText {
   /// On how many hosts the file actions have changed something, if any of them had nothing to do.
   private var fileCounts: String {
     let steps = Set(state.index.steps.filter(\.changesFiles).map(\.path))
-    let tasks = steps.isEmpty ? [] : state.tasks { steps.contains($0.id.step) && $0.hasSucceeded && $0.isTouched }
+    let tasks =
+      steps.isEmpty
+      ? [] : state.tasks { steps.contains($0.id.step) && $0.hasSucceeded && $0.isTouched }
     guard tasks.contains(where: state.isUnchanged) else { return "" }
     let changed = Set(tasks.filter { !state.isUnchanged($0) }.map(\.id.target))
     let unchanged = Set(tasks.map(\.id.target)).subtracting(changed)
     if changed.isEmpty { return "; no file changed" }
-    return unchanged.isEmpty ? "" : "; files changed on \(changed.count), unchanged on \(unchanged.count)"
+    return unchanged.isEmpty
+      ? "" : "; files changed on \(changed.count), unchanged on \(unchanged.count)"
   }
 
   /// Whether there is a failure to report now. Tasks that failed under an earlier owner were reported then.
@@ -409,7 +467,9 @@ package struct ClosingText {
     }
   }
 
-  private func unreachable(_ hosts: [Target]) -> [Line] { UnreachableText(state: state).lines(hosts.map(entry)) }
+  private func unreachable(_ hosts: [Target]) -> [Line] {
+    UnreachableText(state: state).lines(hosts.map(entry))
+  }
 
   private var stranded: [Line] {
     let hosts = state.strandedHosts
@@ -463,7 +523,9 @@ package struct ClosingText {
       .subtracting(siblings.filter { $0.undo != .none || !$0.hasSucceeded }.compactMap(\.id.host))
     // After a failed rollback, a ✓ would be taken for that rollback's.
     let good: Int = state.outcome == .rollbackFailed || !namesHosts ? 0 : done.count
-    let members: [String] = steps.compactMap { state.index.step($0)?.group }.flatMap { state.members(of: $0, at: nil) }
+    let members: [String] = steps.compactMap { state.index.step($0)?.group }.flatMap {
+      state.members(of: $0, at: nil)
+    }
     let isAll: Bool = good == others.union(members).subtracting(failedHosts).count
     var line = Line()
     if good > 0 {
@@ -471,7 +533,9 @@ package struct ClosingText {
       let hosts: String = Words.list(state.remainingHosts.filter(done.contains), most: 4)
       let named: String = " \(Words.list(steps.sorted(), most: 3)) done on \(hosts)"
       line.append(!isAll ? named : good == 1 ? " the other host" : " the other \(good) hosts")
-      let rest: [String] = members.withoutRepeats.filter { !others.contains($0) && !failedHosts.contains($0) }
+      let rest: [String] = members.withoutRepeats.filter {
+        !others.contains($0) && !failedHosts.contains($0)
+      }
       // A `where` may never select the rest.
       let isForAll: Bool = steps.allSatisfy { state.index.step($0)?.condition == nil }
       if isForAll, !rest.isEmpty { line.append("; not started on " + Words.list(rest, most: 4)) }
@@ -506,7 +570,8 @@ package struct ClosingText {
       lines.append(line)
       for answer in answers
       where answer.stage == .check && answer.answer != .holds && answer.index < step.checks.count {
-        lines += CheckText(state: state, commands: commands).lines(step.checks[answer.index], answer, of: task)
+        lines += CheckText(state: state, commands: commands).lines(
+          step.checks[answer.index], answer, of: task)
       }
     }
     return lines
@@ -536,7 +601,9 @@ package struct ClosingText {
       DurationText.of(max(0, end.milliseconds - (start ?? now).milliseconds - idle))
     }
     let whole = since(state.startedAt ?? state.owner.since, but: state.idle)
-    let isResumed = state.owner.epoch > (state.laterRunsConsent.wasDeferred ? 2 : 1) && state.outcome != .rolledBack
+    let isResumed =
+      state.owner.epoch > (state.laterRunsConsent.wasDeferred ? 2 : 1)
+      && state.outcome != .rolledBack
     return isResumed ? whole + " (\(since(state.owner.since)) since resuming)" : whole
   }
 
@@ -549,8 +616,10 @@ package struct ClosingText {
   private func withMainCommand(_ line: Line) -> [Line] {
     // Starting again is an offer, which must not read as part of the verdict.
     guard let main = situation.next.main else { return [line.asProse] }
-    let needsInput: Bool = state.binding.inputs[AdHocCommand.inputSeal] != nil && main != .rollback && main != .cleanUp
-    return (needsInput ? [Line("Its input was not stored, so pipe it to the next command again.")] : [])
+    let needsInput: Bool =
+      state.binding.inputs[AdHocCommand.inputSeal] != nil && main != .rollback && main != .cleanUp
+    return
+      (needsInput ? [Line("Its input was not stored, so pipe it to the next command again.")] : [])
       + line.ending(with: commands.text(of: main, state), onOwnLine: state.outcome == .rolledBack)
   }
 }

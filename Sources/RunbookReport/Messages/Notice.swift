@@ -47,12 +47,16 @@ package struct Notices: Sendable {
   /// the number and time of the last event.
   package var death: Notice {
     notice(
-      .stops, ReportWords(.en).status(nil, isInterrupted: true) + pending(RunSituation(state, status: .interrupted)),
+      .stops,
+      ReportWords(.en).status(nil, isInterrupted: true)
+        + pending(RunSituation(state, status: .interrupted)),
       at: state.lastEventAt ?? Timestamp(milliseconds: 0), trouble: "interrupted")
   }
 
   /// Since when the run has been waiting for a person, and the message to repeat; nil if it is not waiting.
-  package func reminder(at now: Timestamp, status: RunSummary.State) -> (since: Timestamp, notice: Notice)? {
+  package func reminder(at now: Timestamp, status: RunSummary.State) -> (
+    since: Timestamp, notice: Notice
+  )? {
     guard var since = state.lastEventAt else { return nil }
     let what: String
     switch (status, state.questions.first) {
@@ -64,8 +68,10 @@ package struct Notices: Sendable {
     case (.interrupted, nil): what = ReportWords(.en).status(nil, isInterrupted: true)
     }
     let length = DurationText.elapsed(now.milliseconds - since.milliseconds)
-    let trouble = status == .interrupted ? death.trouble : state.owner.stopReason.flatMap(Self.trouble)
-    let text = "still waiting after \(length) · \(what)" + pending(RunSituation(state, status: status))
+    let trouble =
+      status == .interrupted ? death.trouble : state.owner.stopReason.flatMap(Self.trouble)
+    let text =
+      "still waiting after \(length) · \(what)" + pending(RunSituation(state, status: status))
     return (since, notice(.reminds, text, at: now, trouble: trouble))
   }
 
@@ -110,7 +116,9 @@ package struct Notices: Sendable {
         withdrawQuestion(fact)
       } else {
         let situation = RunSituation(asJournaled: state)
-        tell(.fails, "❌ failed, rolling back" + failure(situation), fact, trouble: cause(situation) ?? "failed")
+        tell(
+          .fails, "❌ failed, rolling back" + failure(situation), fact,
+          trouble: cause(situation) ?? "failed")
       }
     case .ownerLeft(let reason):
       switch reason {
@@ -120,15 +128,21 @@ package struct Notices: Sendable {
       case .deferred:
         all.removeAll { $0.kind == .begins }
         let open: [String] = state.questionsAhead.map(\.path)
-        tell(.waits, ReportWords(.en).stop(reason) + ", by \(state.owner.name)" + (open.isEmpty ? "" : " · to approve beforehand: " + Words.list(open)), fact)
+        tell(
+          .waits,
+          ReportWords(.en).stop(reason) + ", by \(state.owner.name)"
+            + (open.isEmpty ? "" : " · to approve beforehand: " + Words.list(open)), fact)
       case .detached, .inDoubt, .denied, .drifted, .hostUnreachable, .stateUnusable, .lockHeld,
         .lacking, .copied, .blackout:
-        tell(.stops, ReportWords(.en).status(nil, reason) + pending(RunSituation(asJournaled: state)), fact, trouble: Self.trouble(reason))
+        tell(
+          .stops, ReportWords(.en).status(nil, reason) + pending(RunSituation(asJournaled: state)),
+          fact, trouble: Self.trouble(reason))
       }
     case .runEnded(let outcome, let hosts):
       if let run = state.description, let record = run.notStarted {
         let text = ReportWords(.en).status(of: record) + " · by \(run.operator)@\(run.machine)"
-        return record.isPlanned ? tell(.waits, text, fact) : tell(.fails, text, fact, trouble: record.reason)
+        return record.isPlanned
+          ? tell(.waits, text, fact) : tell(.fails, text, fact, trouble: record.reason)
       }
       let hasFailed = outcome == .failed || outcome == .rollbackFailed
       let length = fact.time.milliseconds - (state.startedAt ?? fact.time).milliseconds
@@ -136,12 +150,16 @@ package struct Notices: Sendable {
       let status = ReportWords(.en).status(outcome, isPartial: situation.stillChanged.isPartial)
       tell(
         hasFailed ? .fails : .ends,
-        status + Words.without(hosts) + " after " + DurationText.of(length) + (hasFailed ? failure(situation) : "")
+        status + Words.without(hosts) + " after " + DurationText.of(length)
+          + (hasFailed ? failure(situation) : "")
           + (outcome == .rolledBack ? notUndone(situation.stillChanged) : "") + pending(situation)
-          + situation.notRun(ReportWords(.en)).map { " · \($0.title): \(Words.list($0.steps))" }.joined(), fact,
-        trouble: outcome == .rollbackFailed ? "the rollback failed" : hasFailed ? cause(situation) ?? "failed" : nil)
+          + situation.notRun(ReportWords(.en)).map { " · \($0.title): \(Words.list($0.steps))" }
+          .joined(), fact,
+        trouble: outcome == .rollbackFailed
+          ? "the rollback failed" : hasFailed ? cause(situation) ?? "failed" : nil)
       all[all.count - 1].isSuccess = outcome == .succeeded
-    case .taskReopened(let id, _) where state.index.step(id.step)?.question != nil, .approvalLapsed(let id):
+    case .taskReopened(let id, _) where state.index.step(id.step)?.question != nil,
+      .approvalLapsed(let id):
       asked.remove(id)
       ask(id.step, fact)
     case .scopeReopened, .rewindEnded: asked.formIntersection(state.questions)
@@ -165,20 +183,28 @@ package struct Notices: Sendable {
     lastOutage = fact.time
     let names = Words.list(hosts.map { Words.host($0.host) })
     tell(
-      .waits, "⚠️ no connection to \(names); " + AwaitedText.countdown(to: end, now: fact.time) + pending(RunSituation(asJournaled: state)),
+      .waits,
+      "⚠️ no connection to \(names); " + AwaitedText.countdown(to: end, now: fact.time)
+        + pending(RunSituation(asJournaled: state)),
       fact)
   }
 
   /// Announces a question that opens with this event, that is, once all checks before it hold.
   private mutating func ask(_ path: StepPath, _ fact: Fact) {
-    guard let step = state.index.step(path), step.question != nil, state.answerAhead(to: path) == nil else { return }
+    guard let step = state.index.step(path), step.question != nil,
+      state.answerAhead(to: path) == nil
+    else { return }
     let new = state.questions.filter { $0.step == path && !asked.contains($0) }
     guard let first = new.first else { return }
     asked.formUnion(new)
     let absent: String = Words.without(state.namesLeftBehind)
     let who =
-      (state.answerTerms(first, nil).map { " (\($0))" } ?? "") + (absent.isEmpty ? "" : " (the run continues\(absent))")
-    tell(.asks, "❓ " + (state.prompt(first) ?? "") + who + pending(RunSituation(asJournaled: state)) + inputs, fact)
+      (state.answerTerms(first, nil).map { " (\($0))" } ?? "")
+      + (absent.isEmpty ? "" : " (the run continues\(absent))")
+    tell(
+      .asks,
+      "❓ " + (state.prompt(first) ?? "") + who + pending(RunSituation(asJournaled: state)) + inputs,
+      fact)
   }
 
   /// ` · Inputs: target=staging`, shortened to suit a chat.
@@ -200,7 +226,8 @@ package struct Notices: Sendable {
 
   /// ` · Not undone yet: drain (web-1)`
   private func pending(_ situation: RunSituation) -> String {
-    situation.stillChanged.pending(in: state, ReportWords(.en)).map { " · \($0.label): \($0.text)" }.joined()
+    situation.stillChanged.pending(in: state, ReportWords(.en)).map { " · \($0.label): \($0.text)" }
+      .joined()
   }
 
   /// Drops the question repeated at a takeover if the new owner answers, cancels, closes or rolls back.
@@ -212,7 +239,9 @@ package struct Notices: Sendable {
   private func failure(_ situation: RunSituation) -> String {
     guard let row = situation.failureRows(state).first else { return "" }
     let (what, why) = ReportWords(.en).headline(row)
-    let advice: String? = row.remedies.first.map { Printable.head(of: $0.replacing("\n", with: " "), width: 300) }
+    let advice: String? = row.remedies.first.map {
+      Printable.head(of: $0.replacing("\n", with: " "), width: 300)
+    }
     return ": \(what): \(why)" + (advice.map { " · To do: " + $0 } ?? "")
   }
 
@@ -224,23 +253,31 @@ package struct Notices: Sendable {
   /// Nil for a stop that somebody has wanted.
   private static func trouble(_ reason: StopReason) -> String? {
     switch reason {
-    case .inDoubt, .drifted, .hostUnreachable, .stateUnusable, .lockHeld, .lacking: ReportWords(.en).status(nil, reason)
-    case .waitingForPerson, .queued, .answered, .rewound, .superseded, .detached, .denied, .copied, .blackout, .deferred: nil
+    case .inDoubt, .drifted, .hostUnreachable, .stateUnusable, .lockHeld, .lacking:
+      ReportWords(.en).status(nil, reason)
+    case .waitingForPerson, .queued, .answered, .rewound, .superseded, .detached, .denied, .copied,
+      .blackout, .deferred:
+      nil
     }
   }
 
-  private mutating func tell(_ kind: Notice.Kind, _ words: String, _ fact: Fact, trouble: String? = nil) {
+  private mutating func tell(
+    _ kind: Notice.Kind, _ words: String, _ fact: Fact, trouble: String? = nil
+  ) {
     all.append(notice(kind, words, at: fact.time, trouble: trouble))
   }
 
-  private func notice(_ kind: Notice.Kind, _ words: String, at time: Timestamp, trouble: String?) -> Notice {
+  private func notice(_ kind: Notice.Kind, _ words: String, at time: Timestamp, trouble: String?)
+    -> Notice
+  {
     let text = [state.identity.heading(state.plan.title), "run \(state.runID)", words]
       .joined(separator: " · ")
     // The text may include a host's output.
     let result: [String] = kind == .begins ? [] : StatedResult(state)?.lines(ReportWords(.en)) ?? []
     return Notice(
       event: event, kind: kind, time: time,
-      text: ChatText.inert((result + [Printable.text(text)]).joined(separator: "\n")), trouble: trouble,
+      text: ChatText.inert((result + [Printable.text(text)]).joined(separator: "\n")),
+      trouble: trouble,
       work: Work(state))
   }
 }

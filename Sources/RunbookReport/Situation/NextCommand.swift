@@ -52,7 +52,8 @@ extension Commands {
     case .resumeTrustingHostKeys: onServer { $0.resume(state, " --accept-new-host-keys") }
     case .resumeAdopting: resume(state, " --adopt")
     case .resumeWithout(let hosts): resume(state, Self.without(hosts))
-    case .resumeAnswering(let step) where remote?.mayResume(state) == false: reply(to: step, in: state)
+    case .resumeAnswering(let step) where remote?.mayResume(state) == false:
+      reply(to: step, in: state)
     case .resumeAnswering(let step): resume(state, Self.answer(to: step, in: state))
     case .resumeCopy(let place): Commands(stateFlags: ["--state", place]).resume(run)
     case .rerun(let names), .actAgain(let names): resume(state, flags("--rerun", names))
@@ -69,7 +70,8 @@ extension Commands {
     case .approve(let step): reply(to: step, in: state)
     case .deny(let step): deny(run, state.commandName(of: TaskID(step)))
     case .startAgain(let hosts): beginAnew(state, on: hosts)
-    case .unlock(let holder): onServer { $0.completing("reprise unlock \(holder) --hosts-of \(run)") }
+    case .unlock(let holder):
+      onServer { $0.completing("reprise unlock \(holder) --hosts-of \(run)") }
     case .cancel: cancel(run)
     case .close: close(run)
     case .cleanUp: gc()

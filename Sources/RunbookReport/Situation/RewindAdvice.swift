@@ -27,12 +27,17 @@ struct RewindAdvice {
       && kept.contains { state.index.step($0.path) == nil && state.steps[$0]?.failure != nil }
   }
 
-  /// A plain rewind would only keep again what has no rollback, and end where the run stands.
+  /// A plain rewind would only keep again what has no rollback, or may be its backup, and end where the run stands.
   private var redoingKept: [NextCommand] {
-    guard isPossible(CorrectionLedger.outdatedPlaces(in: state)) else { return [] }
+    let places: [Instance] = CorrectionLedger.outdatedPlaces(in: state)
+    guard isPossible(places) else { return [] }
+    let backups: [StepPath] = RewindPlan(to: places, in: state).possibleBackups.map(\.step)
     let kept: [StepPath] = Set(state.corrections.outdatedTasks.map(\.step)).sorted()
     let isFutile: Bool =
-      !kept.isEmpty && kept.allSatisfy { state.index.step($0)?.reasonForNoRollback != nil }
+      !kept.isEmpty
+      && kept.allSatisfy {
+        backups.contains($0) || state.index.step($0)?.reasonForNoRollback != nil
+      }
     return [isFutile && !needsRewindOfKept ? .rerunKept(kept) : .rewindKept]
   }
 

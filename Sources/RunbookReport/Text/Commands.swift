@@ -26,19 +26,29 @@ package struct Commands: Hashable, Sendable {
     self.runbooks = runbooks
     self.stateFlags = stateFlags.map { " " + Self.quoted($0) }.joined()
     self.hostFlags = remote != nil ? "" : hostFlags.map { " " + Self.quoted($0) }.joined()
-    self.runFlags = remote != nil ? "" : (runFlags ?? hostFlags).map { " " + Self.quoted($0) }.joined()
+    self.runFlags =
+      remote != nil ? "" : (runFlags ?? hostFlags).map { " " + Self.quoted($0) }.joined()
   }
 
   /// The command for a new run of the same runbook, with the same inputs and options.
   ///
   /// - Parameter hosts: replaces the old run's `--limit`; empty for none.
   package func beginAnew(_ state: RunState, on hosts: [String]? = nil) -> String {
-    var words = state.identity.environment.map { [state.description?.listedName ?? file(of: state), "--environment", $0] } ?? [file(of: state)]
+    var words =
+      state.identity.environment.map {
+        [state.description?.listedName ?? file(of: state), "--environment", $0]
+      } ?? [file(of: state)]
     var command = state.binding.command
-    if let hosts, !hosts.isEmpty { command?.hosts = hosts.map { Self.typed($0, in: state) }.joined(separator: ",") }
+    if let hosts, !hosts.isEmpty {
+      command?.hosts = hosts.map { Self.typed($0, in: state) }.joined(separator: ",")
+    }
     words = command?.arguments ?? words + (state.binding.selection?.arguments ?? [])
-    if command != nil, state.binding.inputs[AdHocCommand.inputSeal] != nil { words.append("--stdin") }
-    if command != nil, let environment = state.identity.environment { words += ["--environment", environment] }
+    if command != nil, state.binding.inputs[AdHocCommand.inputSeal] != nil {
+      words.append("--stdin")
+    }
+    if command != nil, let environment = state.identity.environment {
+      words += ["--environment", environment]
+    }
     for input in state.plan.inputs where command == nil {
       guard let value = state.binding.inputs[input.name], state.binding.isOwn(input) else {
         continue
@@ -54,7 +64,8 @@ package struct Commands: Hashable, Sendable {
 
   /// How `exec` finds this host again. Without an inventory, that takes its user and port.
   private static func typed(_ name: String, in state: RunState) -> String {
-    guard state.plan.inventory == nil, state.description?.inventory == nil, let host = state.binding.host(name)
+    guard state.plan.inventory == nil, state.description?.inventory == nil,
+      let host = state.binding.host(name)
     else { return name }
     let address: String = host.address.contains(":") ? "[\(host.address)]" : host.address
     return (host.user.map { $0 + "@" } ?? "") + address + (host.port.map { ":\($0)" } ?? "")
@@ -62,31 +73,46 @@ package struct Commands: Hashable, Sendable {
 
   /// The command for a run of a runbook from the same directory, on the same hosts and with the site's inputs.
   func begin(_ runbook: Substring, beside state: RunState) -> String {
-    let own = state.identity.environment == nil ? file(of: state) : state.description?.listedName ?? file(of: state)
-    let name = own.split(separator: "/", omittingEmptySubsequences: false).dropLast() + runbook.split(separator: "/").suffix(1)
+    let own =
+      state.identity.environment == nil
+      ? file(of: state) : state.description?.listedName ?? file(of: state)
+    let name =
+      own.split(separator: "/", omittingEmptySubsequences: false).dropLast()
+      + runbook.split(separator: "/").suffix(1)
     var words = [name.joined(separator: "/") + (own.hasSuffix(".runbook") ? ".runbook" : "")]
     words += state.identity.environment.map { ["--environment", $0] } ?? []
-    for input in state.plan.inputs where input.origin.file != state.plan.origin.file && state.binding.isOwn(input) {
-      words += state.binding.inputs[input.name].map { ["--input", input.name + "=" + shown($0, in: state)] } ?? []
+    for input in state.plan.inputs
+    where input.origin.file != state.plan.origin.file && state.binding.isOwn(input) {
+      words +=
+        state.binding.inputs[input.name].map {
+          ["--input", input.name + "=" + shown($0, in: state)]
+        } ?? []
     }
     return line(starting: words, like: state, on: nil, command: nil)
   }
 
   /// - Parameter command: the code of an `exec`.
-  private func line(starting words: [String], like state: RunState, on hosts: [String]?, command: String?) -> String {
+  private func line(
+    starting words: [String], like state: RunState, on hosts: [String]?, command: String?
+  ) -> String {
     var words = words
     // Through the server it would run another file, or on other hosts.
     let isForServer: Bool = remote?.canRepeat(state) == true && command == nil
     if state.identity.environment == nil, !isForServer {
-      words += (state.description?.inventory ?? remote?.declaredInventory(of: state)).map { ["--inventory", $0] } ?? []
+      words +=
+        (state.description?.inventory ?? remote?.declaredInventory(of: state)).map {
+          ["--inventory", $0]
+        } ?? []
     }
-    let limit = hosts.map { $0.isEmpty ? [] : [$0.joined(separator: ",")] } ?? state.description?.limit ?? []
+    let limit =
+      hosts.map { $0.isEmpty ? [] : [$0.joined(separator: ",")] } ?? state.description?.limit ?? []
     if command == nil { words += limit.flatMap { ["--limit", $0] } }
     // If this process got no connection options, use those stored with the run.
     if runFlags.isEmpty, !isForServer { words += state.description?.connection ?? [] }
     let start: String = Self.line(["reprise", command == nil ? "run" : "exec"] + words)
     let code: String = command.map { " -- " + Self.quoted($0) } ?? ""
-    return isForServer ? start + stateFlags : onServer { start + $0.stateFlags + $0.runFlags + code }
+    return isForServer
+      ? start + stateFlags : onServer { start + $0.stateFlags + $0.runFlags + code }
   }
 
   /// A command that a remote reader can't give from where they are.
@@ -180,7 +206,9 @@ package struct Commands: Hashable, Sendable {
 
   package func show(_ run: String) -> String { "reprise show \(run)" + stateFlags }
   package func history(_ run: String) -> String { "reprise history \(run)" + stateFlags }
-  package func list(_ runbook: String) -> String { "reprise list \(Self.quoted(runbook))" + (isRemote ? stateFlags : "") }
+  package func list(_ runbook: String) -> String {
+    "reprise list \(Self.quoted(runbook))" + (isRemote ? stateFlags : "")
+  }
   package func runs() -> String { "reprise runs" + stateFlags }
 }
 

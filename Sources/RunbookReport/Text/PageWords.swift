@@ -48,7 +48,8 @@ extension ReportWords {
   package func status(_ run: RunSummary) -> String {
     if let record = run.notStarted { return "❌ " + text(of: record.kind) }
     return switch run.state {
-    case _ where run.needsNewerVersion: self("? needs a newer reprise", "? demande un reprise plus récent")
+    case _ where run.needsNewerVersion:
+      self("? needs a newer reprise", "? demande un reprise plus récent")
     case .running where run.owner?.isStopped ?? false:
       self("⏸ its process is stopped", "⏸ son processus est suspendu")
     case .running where run.isWaiting: "? " + shown(.waiting)
@@ -56,7 +57,8 @@ extension ReportWords {
     case .running: status(nil)
     case .interrupted: status(nil, isInterrupted: true)
     case .stopped(let reason): status(nil, reason)
-    case .ended(let outcome): status(outcome, isPartial: run.isPartlyRolledBack) + without(run.without)
+    case .ended(let outcome):
+      status(outcome, isPartial: run.isPartlyRolledBack) + without(run.without)
     }
   }
 

@@ -21,7 +21,8 @@ package final class RemoteReader: Hashable, Sendable {
   /// Whether the server would start the same runbook on the same hosts.
   func canRepeat(_ state: RunState) -> Bool {
     guard let run = state.description, state.binding.command == nil else { return false }
-    let file: String = "\(run.directory ?? "")/\(state.plan.origin.file.split(separator: "/").last ?? "")"
+    let file: String =
+      "\(run.directory ?? "")/\(state.plan.origin.file.split(separator: "/").last ?? "")"
     return (file == "\(runbooks)/\(state.identity.name).runbook" || !run.startsInDirectory)
       && (run.environment != nil || run.inventory == inventory)
   }
