@@ -246,16 +246,39 @@ def test_data_that_nothing_compares_does_not_pass(bench):
 
 
 def test_a_watched_check_counts_its_failures(bench):
+    bench.hosts(2)
     steps = """step up on web { check `test ! -e /dev/shm/down || { touch /dev/shm/seen; exit 1; }` }
-    step s on web { run `touch /dev/shm/down; until test -e /dev/shm/seen; do sleep 0.1; done; rm /dev/shm/down` rollback `true` }"""
+    step s on web { run `[ $host = web-2 ] || exit 0; touch /dev/shm/down; until test -e /dev/shm/seen; do sleep 0.1; done; rm /dev/shm/down` rollback `true` }"""
     failure = bench.test(steps, "--watch=up", status=1)
-    assert re.match(r"s: .* \d+ of \d+ requests failed", failure) and "during s on web-1" in failure
+    assert re.match(r"s: .* \d+ of \d+ requests failed", failure) and "s on web-2" in failure
 
 
 def test_another_runbook_prepares_the_hosts_and_a_step_can_be_skipped(bench):
-    seed = 'step seed on web { run `echo 1 >/srv/seed` no rollback "the starting state" }'
+    seed = """secret key from env "SEED_KEY"
+    step seed on web { run `test -n "$key" && echo 1 >/srv/seed` no rollback "the starting state" }"""
     bench.write("runbooks/seed.runbook", f"runbook seed {{ {seed} }}")
     steps = """step tune on web { run `sysctl -w vm.swappiness=1` no rollback "a test" }
     step s on web { run `mv /srv/seed /srv/moved` rollback `mv /srv/moved /srv/seed` }"""
     assert "--skip tune" in bench.test(steps, "--prepare=seed", status=1)
     bench.test(steps, "--prepare=seed", "--skip=tune", status=0)
+
+
+def test_a_resume_must_finish_the_work_but_may_have_another_timestamp(bench):
+    steps = "step s on web { run `%s` rollback anytime `rm -rf /srv/x` }"
+    guarded = "if [ ! -d /srv/x ]; then mkdir /srv/x; cp /etc/motd /srv/x/conf; fi"
+    assert "/srv/x/conf  is missing" in bench.test(steps % guarded, "--cuts=3", status=1)
+    stamped = "mkdir -p /srv/x; cat /proc/sys/kernel/random/uuid >/srv/x/id"
+    bench.test(steps % stamped, "--cuts=3", status=0)
+
+
+def test_a_resume_that_overwrites_the_backup_is_named(bench):
+    steps = """step s on web { run `cp -p /etc/motd /srv/kept && echo new >/etc/motd && touch /srv/f`
+      rollback `rm -f /srv/f; [ ! -e /srv/kept ] || mv /srv/kept /etc/motd` }"""
+    assert "resume" in bench.test(steps, "--cuts=3", status=1).splitlines()[0]
+
+
+def test_a_temporary_file_and_a_missing_output_are_only_warnings(bench):
+    steps = """step a on web { run `t=$(mktemp /srv/f.XXXXXX); echo 1 >"$t"; mv "$t" /srv/f` rollback anytime `rm -f /srv/f` }
+    step b on web { run `touch /srv/g` output made from `echo /srv/g` rollback `rm "$made"` }"""
+    notes = bench.test(steps, "--cuts=2", "--stops=0", status=0)
+    assert "/srv/f." in notes and "only an operator" in notes

@@ -16,8 +16,10 @@ MARIADB = """hosts db where role == "mysql"
 shell `sql() { mariadb --batch -e "$1"; }`"""
 SEED = """runbook seed { %s
   step seed on db {
-    run `sql "create database shop; create table shop.orders (id int auto_increment primary key, total int);
-      insert into shop.orders (total) values (10), (20)"`
+    run ```
+      sql "create database shop; create table shop.orders (id int auto_increment primary key, total int)"
+      sql "insert into shop.orders (total) values (10), (20)"
+    ```
     no rollback "the starting state"
   }
 }"""
@@ -78,7 +80,7 @@ def test_rows_and_grants_of_mariadb_are_compared(bench):
 
 
 def test_a_reboot_step_is_rehearsed(bench):
-    steps = """step start on web { run `systemctl %s worker` no rollback "a test" }
+    steps = """step start on web { run `systemctl %s worker` rollback `systemctl disable --now worker` }
     step boot on web { reboot }
     step up on web { check `systemctl is-active worker || exit 1` }"""
     unit = r"""step unit on web { write "/etc/systemd/system/worker.service" {
@@ -86,3 +88,11 @@ def test_a_reboot_step_is_rehearsed(bench):
     """
     bench.test(unit + steps % "enable --now", "--stops=0", status=0)
     assert bench.test(unit + steps % "start", "--stops=0", status=1).startswith("up: ")
+
+
+def test_a_watch_goes_on_after_a_reboot(bench):
+    steps = """step up on web { check `test ! -e /run/down || { touch /run/seen; exit 1; }` }
+    step boot on web { reboot }
+    step s on web { run `touch /run/down; until test -e /run/seen; do sleep 0.1; done; rm /run/down /run/seen`
+      timeout 20s rollback `true` }"""
+    assert "requests failed" in bench.test(steps, "--watch=up", "--stops=0", status=1)

@@ -120,13 +120,24 @@ package struct Trial {
       return
     }
 
+    var uncut: [Round.Outcome] = [whole]
     for (number, interruption) in schedule.rounds.enumerated() {
       if stopsAtError, findings.hasErrors { return }
       progress("round \(number + 2) of \(schedule.rounds.count + 1): \(interruption.text)")
       let round = try await play(interruption, on: try await newHosts())
       switch interruption {
-      case .cut(let cut, _): findings.add(round, after: cut, usual: whole, options.excuses)
-      case .after(let last): findings.add(round, of: last, when: ", if " + interruption.text, usual: whole)
+      case .cut(let cut, _):
+        if uncut.count == 1, !round.differences(from: uncut, after: cut, options.excuses).isEmpty {
+          progress("a further round: the whole run again, to see what differs between any two")
+          let again = Round(
+            RoundRun(try await newHosts(), test), options.excuses, interruption: nil)
+          uncut.append(try await again.playForward())
+        }
+        findings.add(
+          round, after: cut, usual: whole,
+          wrong: round.differences(from: uncut, after: cut, options.excuses))
+      case .after(let last):
+        findings.add(round, of: last, when: ", if " + interruption.text, usual: whole)
       case .kill: findings.add(round, of: nil, when: ", if " + interruption.text, usual: whole)
       case .boot: findings.add(round, of: nil, when: "", usual: whole)
       }
@@ -134,14 +145,16 @@ package struct Trial {
   }
 
   /// A watch or a description that has never worked must not pass for one that found nothing.
-  private func requireResults(of whole: Round.Outcome, on hosts: TrialHosts) async throws(TrialError) {
+  private func requireResults(of whole: Round.Outcome, on hosts: TrialHosts)
+    async throws(TrialError)
+  {
     if let step = options.watched.subtracting(whole.outages.map(\.step)).min() {
       throw .setUp(
         "the checks of `\(step)` can't be asked before the run, so nothing was watched",
         help: "watch a step whose checks need no output of an action")
     }
     var described: Set<String> = []
-    for survey in hosts.surveys { described.formUnion(await survey.covered) }
+    for survey in hosts.surveys { described.formUnion(await survey.described) }
     if let name = Set(options.descriptions.keys).subtracting(described).min() {
       throw .setUp(
         "the command of --describe \(Printable.text(name)) fails on every host",
@@ -152,7 +165,9 @@ package struct Trial {
   /// In their starting state.
   private mutating func newHosts() async throws(TrialError) -> TrialHosts {
     let hosts: TrialHosts = try await site.hosts()
-    if let (plan, binding) = options.preparation { try await hosts.prepare(with: plan, binding, test) }
+    if let (plan, binding) = options.preparation {
+      try await hosts.prepare(with: plan, binding, test)
+    }
     return hosts
   }
 
@@ -194,7 +209,8 @@ extension Progression.Interruption {
     case .kill: "the run is killed and resumed"
     case .boot: "the hosts boot after the run"
     case .cut(let cut, let resumes):
-      "`\(cut.step)` fails \(cut.place.prefix { $0 != ":" }), and is " + (resumes ? "resumed" : "rolled back")
+      "`\(cut.step)` fails \(cut.place.prefix { $0 != ":" }), and is "
+        + (resumes ? "resumed" : "rolled back")
     }
   }
 }

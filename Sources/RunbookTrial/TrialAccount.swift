@@ -53,10 +53,12 @@ struct TrialAccount {
       counts.stops += 1
       untried.removeAll { $0 == step }
     case .kill?: counts.kills += 1
-    case .cut?: cuts += 1
+    case .cut?: if round.aftermath.hasFailed { cuts += 1 } else { possibleCuts -= 1 }
     case .boot?, nil: break
     }
-    if let boot = round.boot { boots.insert(boot.isAfterRollback ? "its rollback" : "the run", at: 0) }
+    if let boot = round.boot {
+      boots.insert(boot.isAfterRollback ? "its rollback" : "the run", at: 0)
+    }
     requests += round.outages.map(\.requests).reduce(0, +)
   }
 
@@ -81,10 +83,16 @@ struct TrialAccount {
       + (hosts < allHosts ? "\nif it needs all \(allHosts) hosts:  --all-hosts" : "")
     let secrets: String =
       madeUpSecrets.isEmpty
-      ? "" : "\nthe image does not provide these secrets, so they were made up: " + Words.list(madeUpSecrets)
+      ? ""
+      : "\nthe image does not provide these secrets, so they were made up: "
+        + Words.list(madeUpSecrets)
     return { step in
-      let words: Set<String> = Set(step?.action?.code.map { ShellCode($0.text, wantsCommands: true).commands.map(\.name) } ?? [])
-      guard let step, let tool = words.intersection(Self.kernelTools).min() else { return text + secrets }
+      let words: Set<String> = Set(
+        step?.action?.code.map { ShellCode($0.text, wantsCommands: true).commands.map(\.name) }
+          ?? [])
+      guard let step, let tool = words.intersection(Self.kernelTools).min() else {
+        return text + secrets
+      }
       return "a container may not use `\(tool)`, so this step needs real hosts:  --on INVENTORY\n"
         + "to test the rest here:  --skip " + ShellQuoting.word(step.path)
     }
@@ -124,10 +132,11 @@ struct TrialAccount {
       ("postgres", "PostgreSQL without passwords"), ("mysql", "MariaDB or MySQL"),
       ("redis", "Redis, database 0"),
     ].filter { server, _ in
-        all.contains { $0.hasPrefix(server) }
-      }.map(\.1)
+      all.contains { $0.hasPrefix(server) }
+    }.map(\.1)
     let parts = ["\(Printable.text(files)) (contents, modes, owners, links\(acls))"] + services
-    return parts + ["ports"] + packages + databases + options.descriptions.keys.sorted().map(Printable.text) + checks
+    return parts + ["ports"] + packages + databases
+      + options.descriptions.keys.sorted().map(Printable.text) + checks
   }
 
   private func excused(_ verdict: Timeline.Verdict) -> [String] {
@@ -158,8 +167,14 @@ struct TrialAccount {
     let isThrowaway = options.isThrowaway
     let skipsReboots: Bool = isThrowaway && !canBoot
     let parts: [(String, [String])] = [
-      ("\(possibleCuts - cuts) of \(possibleCuts) cuts; for all, add ", cuts < possibleCuts ? ["--exhaustive"] : []),
-      ("after a boot, what the image does not bring back: ", (lostByAnyBoot ?? []).sorted().map(Printable.text)),
+      (
+        "\(possibleCuts - cuts) of \(possibleCuts) cuts; for all, add ",
+        cuts < possibleCuts ? ["--exhaustive"] : []
+      ),
+      (
+        "after a boot, what the image does not bring back: ",
+        (lostByAnyBoot ?? []).sorted().map(Printable.text)
+      ),
       ("the real values of the secrets ", madeUpSecrets),
       ("reboots: ", changing.filter { skipsReboots && $0.reboots }.map(\.path)),
       (

@@ -53,8 +53,11 @@ extension RunSession {
     if SystemClock.wall > due + 1000 * Limits.latenessSeconds {
       return "it could not start at \(ClockText.zoned.dateAndMinute(due))"
     }
-    let invitations: Invitations? = try? await InvitationStore(store, state: StateLocation(given: nil).state).read()
-    let people: [String] = before.authors + before.questionsAhead.compactMap { before.answerAhead(to: $0.path)?.by }
+    let invitations: Invitations? = try? await InvitationStore(
+      store, state: StateLocation(given: nil).state
+    ).read()
+    let people: [String] =
+      before.authors + before.questionsAhead.compactMap { before.answerAhead(to: $0.path)?.by }
     return people.first { invitations?.isRevoked($0) == true }.map {
       "\($0), who queued or approved it, is no longer invited"
     }

@@ -47,7 +47,8 @@ package struct Invitations: Equatable, Sendable {
       case ("salt", 2): salt = fields[1]
       case ("merged", 2): merged.insert(fields[1])
       case ("revoked", 2): revoked.insert(fields[1])
-      case (let first, 3...) where first.hasPrefix(Guest.hashMark) || first.utf8.count == Self.secretLength:
+      case (let first, 3...)
+      where first.hasPrefix(Guest.hashMark) || first.utf8.count == Self.secretLength:
         guests.append(Guest(fields: fields))
       default: break
       }
@@ -60,7 +61,9 @@ package struct Invitations: Equatable, Sendable {
     if let salt { lines.append(["salt", salt]) }
     lines += merged.sorted().map { ["merged", $0] }
     // Where no list is merged, a new invitation says all about its name.
-    lines += revoked.filter { !merged.isEmpty || guest(named: $0) == nil }.sorted().map { ["revoked", $0] }
+    lines += revoked.filter { !merged.isEmpty || guest(named: $0) == nil }.sorted().map {
+      ["revoked", $0]
+    }
     return lines.map { $0.joined(separator: "\t") + "\n" }.joined()
   }
 
@@ -119,7 +122,8 @@ package struct Invitations: Equatable, Sendable {
   private static func newSecret() -> String {
     var random = SystemRandomNumberGenerator()
     let alphabet = Array("0123456789abcdefghjkmnpqrstvwxyz")
-    return String((0..<secretLength).map { _ in alphabet[Int.random(in: alphabet.indices, using: &random)] })
+    return String(
+      (0..<secretLength).map { _ in alphabet[Int.random(in: alphabet.indices, using: &random)] })
   }
 
   /// Invites a guest, who may do everything until `change` says otherwise, and returns them with a new secret. Their
@@ -141,7 +145,9 @@ package struct Invitations: Equatable, Sendable {
     } else {
       guests.append(guest)
     }
-    for index in guests.indices where guests[index].name == name { guests[index].expires = guest.expires }
+    for index in guests.indices where guests[index].name == name {
+      guests[index].expires = guest.expires
+    }
     return guest
   }
 

@@ -82,7 +82,8 @@ package struct Caller: Codable, Sendable {
     guard let value = try? step.askedValue?.parse(answer: answer),
       let problem = guest?.problem(answering: step.path, with: value, in: run)
     else { return }
-    throw .usage("invalid answer for `\(step.path)`: " + problem.dropLast(), help: "give another value")
+    throw .usage(
+      "invalid answer for `\(step.path)`: " + problem.dropLast(), help: "give another value")
   }
 
   /// Whether the caller may learn that there is such an archived run.
@@ -118,7 +119,8 @@ package struct Caller: Codable, Sendable {
       let values: [String: String] = try given(rules.plan.inputs)
       if let name = values.filter({ CredentialMask.isMasked($1) }).keys.min() {
         throw CommandError.usage(
-          "`\(name)` has \(CredentialMask.hidden) in place of a credential", help: "put its value back")
+          "`\(name)` has \(CredentialMask.hidden) in place of a credential",
+          help: "put its value back")
       }
       // The command refuses an unknown name, and suggests the right one.
       let unknown: [String: String] = values.filter { name, _ in
@@ -129,11 +131,14 @@ package struct Caller: Codable, Sendable {
       ).merging(unknown) { $1 }
     } catch let refusal as RunLauncher.Refusal {
       if refusal.reason == Role.start.lack { throw .lacks(.start, to: "starting \(identity)") }
-      let problem: String = (refusal.reason.prefix(1).lowercased() + refusal.reason.dropFirst().dropLast())
+      let problem: String =
+        (refusal.reason.prefix(1).lowercased() + refusal.reason.dropFirst().dropLast())
         .replacing("on the command line", with: "on the server itself")
       throw refusal.kind == .forbidden
         ? .forbidden(problem, help: "leave it out, or ask whoever runs the server")
-        : .usage(problem, help: "`\(StateLocation(given: nil).commands.list(identity.name))` shows what it takes")
+        : .usage(
+          problem,
+          help: "`\(StateLocation(given: nil).commands.list(identity.name))` shows what it takes")
     } catch {
       throw CommandError(error)
     }

@@ -133,24 +133,28 @@ import Synchronization
   }
 
   /// Deferred runs of one runbook start in the order in which they were queued, so that an older version never follows a newer one.
-  private func waitsForTurn(_ run: RunSummary, after earlier: ArraySlice<RunSummary>) async throws -> Bool {
+  private func waitsForTurn(_ run: RunSummary, after earlier: ArraySlice<RunSummary>) async throws
+    -> Bool
+  {
     guard let due = run.dueAt, due <= SystemClock.wall else { return false }
     for other in earlier where other.identity == run.identity {
       if let time = other.dueAt, time <= SystemClock.wall { return true }
-      if other.owner != nil, try await store.state(of: other.id).laterRunsConsent.wasDeferred { return true }
+      if other.owner != nil, try await store.state(of: other.id).laterRunsConsent.wasDeferred {
+        return true
+      }
     }
     return false
   }
 
   private func takeUp(_ run: RunSummary) async throws {
-    if let refused = refused[run.id], refused.events == run.position, clock.now() < refused.until
-    {
+    if let refused = refused[run.id], refused.events == run.position, clock.now() < refused.until {
       return
     }
     guard try await isForUs(run) else { return }
     if try await store.detailed(run).needsNewerVersion {
       refused[run.id] = (run.position, clock.now() + Self.memory)
-      return say("run \(run.id) of \(run.identity): left alone, because a newer reprise has written it")
+      return say(
+        "run \(run.id) of \(run.identity): left alone, because a newer reprise has written it")
     }
     guard let reservation = try await store.reserve(run.id) else { return }
     // Since the list was read, another standby may have resumed the run and left it for a person.
@@ -163,7 +167,8 @@ import Synchronization
   private func isForUs(_ run: RunSummary) async throws -> Bool {
     switch run.state {
     case .stopped(.answered):
-      guard (run.lastEvent + Self.courtesy...run.lastEvent + Self.memory).contains(SystemClock.wall) else { return false }
+      guard (run.lastEvent + Self.courtesy...run.lastEvent + Self.memory).contains(SystemClock.wall)
+      else { return false }
     case .stopped(.deferred(let due)): if SystemClock.wall < due { return false }
     case _ where isOnlyForAnswered: return false
     case .interrupted: if clock.now() > run.lastEvent + Self.memory { return false }

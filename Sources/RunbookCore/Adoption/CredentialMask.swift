@@ -64,7 +64,8 @@ package struct CredentialMask {
 
   /// Whether a value has been copied from a screen, with its mask.
   package static func isMasked(_ value: String) -> Bool {
-    value == hidden || value.contains("://") && (value.contains(":\(hidden)@") || value.hasSuffix("/" + hidden))
+    value == hidden
+      || value.contains("://") && (value.contains(":\(hidden)@") || value.hasSuffix("/" + hidden))
   }
 
   private static func isUsedBySteps(_ name: String, _ plan: Plan, _ binding: Binding) -> Bool {
@@ -94,11 +95,14 @@ extension Adoption {
     var shown = withoutPrivateContent
     shown.plan.secrets = shown.plan.secrets.filter(isOfRunbook)
     shown.plan.receivers = shown.plan.receivers?.filter {
-      sources[$0.origin.file] != nil && $0.secrets.allSatisfy(isOfRunbook) && !$0.address.source.contains("/")
+      sources[$0.origin.file] != nil && $0.secrets.allSatisfy(isOfRunbook)
+        && !$0.address.source.contains("/")
     }
     let (mask, usual) = (CredentialMask(plan, binding), CredentialMask(defaultsOf: plan))
     shown.binding.inputs = binding.inputs.mapValues { mask($0) }
-    for index in plan.inputs.indices { shown.plan.inputs[index].defaultValue = plan.inputs[index].defaultValue.map { usual($0) } }
+    for index in plan.inputs.indices {
+      shown.plan.inputs[index].defaultValue = plan.inputs[index].defaultValue.map { usual($0) }
+    }
     shown.sources = shown.sources.mapValues(usual.scrub)
     return shown
   }

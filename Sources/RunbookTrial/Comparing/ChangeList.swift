@@ -22,7 +22,9 @@ struct ChangeList {
       let isInside: Bool = name.indices.contains { name[$0] == "/" && whole.contains(name[..<$0]) }
       if change.before == nil || change.after == nil { whole.insert(name[...]) }
       // dpkg knows /usr/bin as /bin too.
-      if isInside || owned.contains(name) || owned.contains(String(name.trimmingPrefix("/usr"))) { continue }
+      if isInside || owned.contains(name) || owned.contains(String(name.trimmingPrefix("/usr"))) {
+        continue
+      }
       causes.append(change)
     }
   }
@@ -31,15 +33,21 @@ struct ChangeList {
   var first: String? { causes.first?.item.name }
 
   var lines: [String] {
-    let groups: [(name: String, changes: [HostChange])] = Dictionary(grouping: causes, by: Self.group)
-      .map { ($0, $1) }.sorted { one, other in
-        (one.changes[0].item.isPackage ? 0 : 1, one.name) < (other.changes[0].item.isPackage ? 0 : 1, other.name)
-      }
+    let groups: [(name: String, changes: [HostChange])] = Dictionary(
+      grouping: causes, by: Self.group
+    )
+    .map { ($0, $1) }.sorted { one, other in
+      (one.changes[0].item.isPackage ? 0 : 1, one.name) < (
+        other.changes[0].item.isPackage ? 0 : 1, other.name
+      )
+    }
     if causes.count <= Self.mostItems { return causes.flatMap(\.lines) }
     // A flood gets a line for each place, so that a lone difference is not lost in it.
     let lines: [[String]] = groups.map { name, changes in
       guard changes.count > 2 else { return changes.flatMap(\.lines) }
-      let names: [String] = changes.map { String($0.item.name.dropFirst(name.count).trimmingPrefix("/")) }
+      let names: [String] = changes.map {
+        String($0.item.name.dropFirst(name.count).trimmingPrefix("/"))
+      }
       return [Printable.text("\(name)  \(changes.count) differ: " + Words.list(names, most: 3))]
     }
     let rest: Int = groups.dropFirst(2 * Self.mostItems).map(\.changes.count).reduce(0, +)

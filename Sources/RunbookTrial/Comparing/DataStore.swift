@@ -30,7 +30,8 @@ struct DataStore: Hashable, Sendable {
       DataStore(
         title: "MongoDB", server: "mongodb", directory: "/var/lib/mongodb",
         patterns: ["/var/lib/mongodb"]),
-      DataStore(title: "etcd", server: "etcd", directory: "/var/lib/etcd", patterns: ["/var/lib/etcd"]),
+      DataStore(
+        title: "etcd", server: "etcd", directory: "/var/lib/etcd", patterns: ["/var/lib/etcd"]),
     ]
 
   static func holding(_ path: String) -> DataStore? {

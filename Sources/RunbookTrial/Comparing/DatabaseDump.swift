@@ -14,7 +14,8 @@ struct DatabaseDump {
     }
     items[name] = ItemState(kind: "d")
     let objects: [String: [String]] =
-      server == "mysql" ? Self.objects(ofMySQL: text, in: name) : Self.objects(ofPostgreSQL: text, in: name)
+      server == "mysql"
+      ? Self.objects(ofMySQL: text, in: name) : Self.objects(ofPostgreSQL: text, in: name)
     items.merge(objects.mapValues(ItemState.init(lines:))) { $1 }
   }
 
@@ -22,7 +23,8 @@ struct DatabaseDump {
     let kinds: [(heading: String, kind: String)] = [
       ("-- Current Database: ", "database"), ("-- Table structure for table ", "table"),
       ("-- Dumping data for table ", "table-data"), ("-- Final view structure for view ", "view"),
-      ("-- Dumping routines for database ", "routines"), ("-- Dumping events for database ", "events"),
+      ("-- Dumping routines for database ", "routines"),
+      ("-- Dumping events for database ", "events"),
     ]
     var objects: [String: [String]] = [:]
     var object: String?
@@ -31,12 +33,17 @@ struct DatabaseDump {
         object = kinds.first { line.hasPrefix($0.heading) }.map { heading, kind in
           "\(name)/\(kind)/\(line.dropFirst(heading.count + 1).dropLast())"
         }
-      } else if let object, says(line), line.prefixMatch(of: #/[/][*]!\d+ (SET|ALTER TABLE)|(UN)?LOCK |SET |USE /#) == nil {
+      } else if let object, says(line),
+        line.prefixMatch(of: #/[/][*]!\d+ (SET|ALTER TABLE)|(UN)?LOCK |SET |USE /#) == nil
+      {
         // No rollback takes back the numbers that a table has given out.
-        objects[object, default: []].append(line.hasPrefix(") ENGINE=") ? line.replacing(#/ AUTO_INCREMENT=\d+/#, with: "") : line)
+        objects[object, default: []].append(
+          line.hasPrefix(") ENGINE=") ? line.replacing(#/ AUTO_INCREMENT=\d+/#, with: "") : line)
       }
     }
-    for object in objects.keys where object.hasPrefix(name + "/table-data/") { objects[object]?.sort() }
+    for object in objects.keys where object.hasPrefix(name + "/table-data/") {
+      objects[object]?.sort()
+    }
     return objects
   }
 

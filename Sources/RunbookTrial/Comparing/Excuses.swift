@@ -20,7 +20,8 @@ package struct Excuses: Sendable {
   package init(ignoring ignored: [String], places: [String]) {
     self.ignored = ignored.map { $0.count > 1 && $0.hasSuffix("/") ? String($0.dropLast()) : $0 }
     excusesLogs = !places.contains { $0.hasPrefix("/var/log") }
-    noise = (Self.own + Self.system + Self.packageManagers + Self.servers + Self.services).filter { pattern in
+    noise = (Self.own + Self.system + Self.packageManagers + Self.servers + Self.services).filter {
+      pattern in
       !places.contains { Self.matches(pattern, $0) }
     }
   }
@@ -39,7 +40,8 @@ package struct Excuses: Sendable {
   /// What need not be read or waited for. A database's files may still count in the end.
   func reason(for name: String) -> Reason? {
     if ignored.contains(where: { Self.matches($0, name) }) { return .ignored }
-    return noise.contains { Self.matches($0, name) } || DataStore.holding(name) != nil ? .noise : nil
+    return noise.contains { Self.matches($0, name) } || DataStore.holding(name) != nil
+      ? .noise : nil
   }
 
   func reason(for change: HostChange) -> Reason? {
@@ -50,7 +52,8 @@ package struct Excuses: Sendable {
     let isDescribed: Bool = known.contains { $0.hasPrefix("/") && (name + "/").hasPrefix($0 + "/") }
     if let store = DataStore.holding(name) {
       // A database's files come and go, but not the directory that holds them.
-      let isLost: Bool = change.after == nil && change.before?.isDirectory == true && store.isRoot(name)
+      let isLost: Bool =
+        change.after == nil && change.before?.isDirectory == true && store.isRoot(name)
       return !isLost && (isDescribed || known.contains(store.server)) ? .noise : nil
     }
     if isDescribed { return .noise }

@@ -35,6 +35,8 @@ actor Survey {
   private let descriptions: [String: String]
   private var files: [String: Known] = [:]
   private var activity: [String: ItemState] = [:]
+  /// The user's descriptions whose command has worked at some time.
+  private(set) var described: Set<String> = []
   private var dumps: [String: [String: ItemState]] = [:]
   /// The directories whose entries in the image are among `files`.
   private var opened: Set<String> = []
@@ -56,14 +58,15 @@ actor Survey {
   /// See `Excuses.covered`.
   var covered: Set<String> {
     let dumped = servers.first.intersection(servers.latest).union(replicas)
-    let described = descriptions.keys.filter { activity[HostItem.described + $0] != nil }
     return Set(dumped.map { String($0.prefix { $0 != "-" }) } + described)
   }
 
   /// What a boot must bring back: the services, the ports and the databases' settings.
   var running: [String: ItemState] {
     let settings = dumps.values.joined().filter { $0.key.hasSuffix(":settings") }
-    return activity.filter { HostItem(host: host, name: $0.key).isActivity }.merging(settings) { $1 }
+    return activity.filter { HostItem(host: host, name: $0.key).isActivity }.merging(settings) {
+      $1
+    }
   }
 
   /// Larger files are compared by size and time.
@@ -88,7 +91,8 @@ actor Survey {
     let described: [String] = descriptions.map { name, code in
       Self.calls("reprise_describe", [name, code])
     }
-    let hasDatabases: Bool = image != nil || places.contains { "/var/lib".hasPrefix($0) || $0.hasPrefix("/var/lib/") }
+    let hasDatabases: Bool =
+      image != nil || places.contains { "/var/lib".hasPrefix($0) || $0.hasPrefix("/var/lib/") }
     let now = try await ask(
       shell,
       Self.calls("reprise_list '\(image?.since.map(String.init) ?? "")'", places)
@@ -117,17 +121,23 @@ actor Survey {
     changes += takeDumps(of: now)
     for path in paths { files[path] = touched[path].map { Known(entry: $0, state: states[path]) } }
     activity = now.activity
+    self.described.formUnion(descriptions.keys.filter { activity[HostItem.described + $0] != nil })
     defer { hasLooked = true }
     return hasLooked ? changes.filter { $0.before != $0.after } : []
   }
 
   /// Adds its paths to each package that has changed, so that a finding can name the package and not its files.
   private func withPaths(_ changes: [HostChange]) async throws(TrialError) -> [HostChange] {
-    func name(_ change: HostChange) -> String { String(change.item.name.dropFirst(HostItem.package.count)) }
-    let packages = changes.filter { hasLooked && $0.item.isPackage && $0.before != $0.after }.map(name)
+    func name(_ change: HostChange) -> String {
+      String(change.item.name.dropFirst(HostItem.package.count))
+    }
+    let packages = changes.filter { hasLooked && $0.item.isPackage && $0.before != $0.after }.map(
+      name)
     if packages.isEmpty { return changes }
     let code: String = Self.calls("reprise_owned", packages)
-    let (now, old) = (try await ask(shell, code).owned, try await ask(image?.shell ?? shell, code).owned)
+    let (now, old) = (
+      try await ask(shell, code).owned, try await ask(image?.shell ?? shell, code).owned
+    )
     return changes.map { change in
       var change: HostChange = change
       guard change.item.isPackage else { return change }

@@ -35,7 +35,9 @@ struct Timeline: Sendable {
 
     /// It is a database's file, which says only that the data may differ.
     var isUncompared: Bool {
-      DataStore.holding(change.item.name).map { change.after != nil || !$0.isRoot(change.item.name) } ?? false
+      DataStore.holding(change.item.name).map {
+        change.after != nil || !$0.isRoot(change.item.name)
+      } ?? false
     }
   }
 
@@ -60,7 +62,9 @@ struct Timeline: Sendable {
   }
 
   /// How the items that this step's action changed were left by it.
-  func results(of instance: Instance) -> [HostItem: ItemState?] { results { $0.instance == instance } }
+  func results(of instance: Instance) -> [HostItem: ItemState?] {
+    results { $0.instance == instance }
+  }
 
   /// The same for all its batches and items.
   func results(of step: StepPath) -> [HostItem: ItemState?] { results { $0.step == step } }

@@ -14,7 +14,7 @@ struct LocalHost: Sendable {
   private let reading: LocalFileReading = LocalFileReading()
 
   /// Reads the secrets now, so call it before the runbooks are copied: none can then come from the user's files.
-  init(_ container: String, _ shell: any HostShell, _ plan: Plan, _ binding: Binding)
+  init(_ container: String, _ shell: any HostShell, for runbooks: [(plan: Plan, binding: Binding)])
     async throws(TrialError)
   {
     let process = try await Podman.run(["inspect", "--format={{.State.Pid}}", container])
@@ -22,10 +22,12 @@ struct LocalHost: Sendable {
       throw .incomparable(.local, "its container has ended")
     }
     (root, self.shell) = ("/proc/\(number)/root", shell)
-    for secret in plan.secrets {
-      let value: [UInt8]? = await value(of: secret, plan, binding)
-      if value == nil { madeUp.append(secret.name) }
-      secrets[secret.id] = value ?? Array("made-up-\(secret.name)-for-a-test".utf8)
+    for (plan, binding) in runbooks {
+      for secret in plan.secrets where secrets[secret.id] == nil {
+        let value: [UInt8]? = await value(of: secret, plan, binding)
+        if value == nil { madeUp.append(secret.name) }
+        secrets[secret.id] = value ?? Array("made-up-\(secret.name)-for-a-test".utf8)
+      }
     }
   }
 

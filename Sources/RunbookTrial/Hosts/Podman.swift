@@ -30,7 +30,9 @@ struct Podman: Sendable {
     if let found = version.firstMatch(of: /version ((\d+)\S*)/), Int(found.2) ?? 0 < oldestVersion {
       throw .setUp(
         "--image needs Podman \(oldestVersion) or later, and this is version \(Printable.text(String(found.1)))",
-        help: "install a newer one, as Debian 12 and Ubuntu 24.04 have, or use test hosts of your own with --on")
+        help:
+          "install a newer one, as Debian 12 and Ubuntu 24.04 have, or use test hosts of your own with --on"
+      )
     }
     let info = try await run([
       "info", "--format={{.Host.ServiceIsRemote}} {{.Store.GraphDriverName}}",

@@ -77,7 +77,8 @@ actor ThrowawayHosts: TrialSite {
     var plan = sample.plan.forTrial.withoutReboots(areRehearsed: ground.hasSystemd)
     plan.origin.file = Path.join(RunbookCopy.directory, Path.name(of: plan.origin.file))
     let localHost = try await LocalHost(
-      podman.name + "-local", shells[shells.count - 1], plan, ground.binding)
+      podman.name + "-local", shells[shells.count - 1],
+      for: [(plan, ground.binding)] + [options.preparation].compactMap(\.self))
     if let archive = ground.runbooks {
       try await RunbookCopy.unpack(archive, in: podman.name + "-local")
     }
@@ -210,7 +211,9 @@ actor ThrowawayHosts: TrialSite {
       excuses: options.excuses, descriptions: host == nil ? [:] : options.descriptions)
   }
 
-  private func awaitBoot(_ shell: ChannelShell, of host: Target, isFirst: Bool) async throws(TrialError) {
+  private func awaitBoot(_ shell: ChannelShell, of host: Target, isFirst: Bool)
+    async throws(TrialError)
+  {
     let code = """
       reprise_end=$(($(date +%s) + 180))
       until case $(systemctl is-system-running) in running | degraded) ;; *) false ;; esac; do

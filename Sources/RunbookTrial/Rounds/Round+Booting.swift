@@ -42,7 +42,8 @@ extension Round {
     }
     for period in outcome.timeline.periods {
       for change in period.changes where boot.changes.contains(where: { $0.item == change.item }) {
-        boot.steps[change.item] = period.work(on: change.item.host).map(\.task.step).min() ?? boot.steps[change.item]
+        boot.steps[change.item] =
+          period.work(on: change.item.host).map(\.task.step).min() ?? boot.steps[change.item]
       }
     }
     return boot
@@ -57,7 +58,9 @@ extension Round {
   private func running() async -> [HostItem: ItemState] {
     var all: [HostItem: ItemState] = [:]
     for survey in run.hosts.surveys where survey.host != .local {
-      for (name, state) in await survey.running { all[HostItem(host: survey.host, name: name)] = state }
+      for (name, state) in await survey.running {
+        all[HostItem(host: survey.host, name: name)] = state
+      }
     }
     return all
   }

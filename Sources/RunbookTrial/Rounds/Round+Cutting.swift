@@ -12,6 +12,8 @@ extension Round {
     var neededOperator: Bool = false
     /// The step's rollback has failed, and was skipped.
     var rollbackFailure: RunFailure?
+    /// Its rollback needs a value that the failed action has not given.
+    var isLeftToOperator: Bool = false
     var resumeFailure: RunFailure?
     /// What the cut action had changed, before any rollback.
     var touched: Set<HostItem> = []
@@ -55,20 +57,52 @@ extension Round {
     for _ in 0..<Self.mostResumes {
       var options: ResumeOptions = ResumeOptions()
       let asked: [TaskID] = state.doubts.filter { $0.doubt == .actionUnfinished }.map(\.task)
-      let failed: [TaskID] = state.tasks.values.filter { $0.isUndoneBadly && $0.id.step == cut.step }
-        .map(\.id).filter(state.skippableRollbacks.contains)
+      let failed: [TaskID] = state.tasks.values.filter {
+        $0.isUndoneBadly && $0.id.step == cut.step
+      }
+      .map(\.id).filter(state.skippableRollbacks.contains)
       if !failed.isEmpty {
-        outcome.aftermath.rollbackFailure = RunFailure(end, state, isRollback: true, printed: printed)
+        outcome.aftermath.rollbackFailure = RunFailure(
+          end, state, isRollback: true, printed: printed)
         options.skippedRollbacks = failed.map { TaskName($0.description) }
       } else if !asked.isEmpty {
         outcome.aftermath.neededOperator = true
         options.rerun = asked.map { TaskName($0.description) }
       } else {
+        outcome.aftermath.isLeftToOperator =
+          !state.doubts.isEmpty && state.doubts.allSatisfy { $0.task.step == cut.step }
         break
       }
       guard let session = try await resume(state.runID, options) else { break }
       (end, state) = try await drive(session)
     }
     return (end, state)
+  }
+}
+
+extension Round.Outcome {
+  /// What the resumed action of this round has left otherwise than all of the `uncut` rounds. Where those disagree, as on a file
+  /// with a timestamp, only the number of lines counts. What none of them has made is left to the judgement of the rollback.
+  func differences(from uncut: [Round.Outcome], after cut: Cut, _ excuses: Excuses) -> [HostChange]
+  {
+    guard let results, let usual = uncut.first else { return [] }
+    let expected: [[HostItem: ItemState?]] = uncut.map { $0.timeline.results(of: cut.step) }
+    let original: [HostItem: ItemState?] = Dictionary(
+      usual.timeline.periods.flatMap(\.changes).filter { expected[0][$0.item] != nil }.map {
+        ($0.item, $0.before)
+      }
+    ) { first, _ in first }
+    return expected[0].compactMap { item, wanted -> HostChange? in
+      let others: [ItemState?] = expected.compactMap { $0[item] }
+      let found: ItemState? = results[item] ?? original[item] ?? nil
+      let change: HostChange = HostChange(item: item, before: wanted, after: found)
+      guard others.count == expected.count, found != wanted,
+        !item.name.contains(/^\/var\/log\/|\.log$/),
+        excuses.reason(for: item.name) == nil, !usual.verdict.noise.contains(item)
+      else { return nil }
+      if others.allSatisfy({ $0 == wanted }) { return change }
+      let counts: Set<Int?> = Set(others.map { $0?.text?.count })
+      return counts.count == 1 && !counts.contains(found?.text?.count) ? change : nil
+    }.sorted { $0.item < $1.item }
   }
 }

@@ -69,7 +69,10 @@ actor Round {
   private(set) var printed: [AttemptKey: [UInt8]] = [:]
   private var problem: TrialError?
 
-  init(_ run: RoundRun, _ excuses: Excuses, interruption: Progression.Interruption?, watching watched: Set<StepPath> = []) {
+  init(
+    _ run: RoundRun, _ excuses: Excuses, interruption: Progression.Interruption?,
+    watching watched: Set<StepPath> = []
+  ) {
     (self.interruption, self.watched) = (interruption, watched)
     (self.run, self.excuses, index) = (run, excuses, PlanIndex(run.hosts.plan))
     progression = Progression(index, interruption: interruption)
@@ -96,18 +99,32 @@ actor Round {
     try await judge(undone, reported: reported)
     guard isThrowaway, interruption == nil else { return outcome }
     if outcome.isMixed, !outcome.hasCrossedPoint { try await findStale() }
-    if hasUndoable, !outcome.hasCrossedPoint { outcome.boot = try await boot(isAfterRollback: true) }
+    if hasUndoable, !outcome.hasCrossedPoint {
+      outcome.boot = try await boot(isAfterRollback: true)
+    }
+    return outcome
+  }
+
+  /// Only the run, with its snapshots.
+  func playForward() async throws(TrialError) -> Outcome {
+    answers.first = await run.askChecks(isPatient: true)
+    _ = try await run.hosts.look()
+    _ = try await goForward(isThrowaway: true)
     return outcome
   }
 
   /// Only runs the plan, without a snapshot. Nil if it has succeeded.
   func runAlone() async throws(TrialError) -> RunFailure? {
-    let session: RunSession = try await journaled { () throws(JournalError) in try await run.begin() }
-    let (end, state) = await run.drive(session, commits: {
-      await self.keepOutput(of: $0)
-      return nil
-    }, reports: {})
-    return end == .ended(.succeeded) ? nil : RunFailure(end, state, isRollback: false, printed: printed)
+    let session: RunSession = try await journaled { () throws(JournalError) in try await run.begin()
+    }
+    let (end, state) = await run.drive(
+      session,
+      commits: {
+        await self.keepOutput(of: $0)
+        return nil
+      }, reports: {})
+    return end == .ended(.succeeded)
+      ? nil : RunFailure(end, state, isRollback: false, printed: printed)
   }
 
   /// Returns whether the run is to be rolled back.
@@ -147,10 +164,13 @@ actor Round {
   private func goBack() async throws(TrialError) -> RunState? {
     progression.interruption = nil
     let (id, store): (String, any RunStore) = (outcome.run, run.hosts.store)
-    guard let session = try await journaled({ () throws(JournalError) in try await run.rollBack(id) })
+    guard
+      let session = try await journaled({ () throws(JournalError) in try await run.rollBack(id) })
     else { return try await journaled { () throws(JournalError) in try await store.state(of: id) } }
     var (end, state) = try await drive(session)
-    if case .cut(let cut, _)? = interruption { (end, state) = try await insist(on: cut, from: (end, state)) }
+    if case .cut(let cut, _)? = interruption {
+      (end, state) = try await insist(on: cut, from: (end, state))
+    }
     let isHalted =
       outcome.hasCrossedPoint
       && !state.tasks.values.contains { $0.isUndoneBadly || $0.doubt != nil }

@@ -59,26 +59,37 @@ struct RoundRun: Sendable {
     return answers
   }
 
-  /// Begins to ask the checks of these steps, each on the first of its hosts.
+  /// Begins to ask the checks of these steps, each on all of its hosts.
   func watch(_ steps: Set<StepPath>) async throws(TrialError) -> Watch? {
-    guard !steps.isEmpty, let state = await ask(hosts.plan.askingChecks(isPatient: false)) else { return nil }
+    guard !steps.isEmpty, let state = await ask(hosts.plan.askingChecks(isPatient: false)) else {
+      return nil
+    }
     var vault: SecretVault = SecretVault(state.plan.secrets, reader: hosts.secrets)
     if let values = try? await vault.read(Set(state.plan.secrets.map(\.id))) { vault.keep(values) }
-    var questions: [(CheckAnswers.Question, HostInquiry, Exchange)] = []
-    for step in state.index.steps where steps.contains(Path.directory(of: step.path)) {
-      let ids: [TaskID] = state.tasks.keys.filter { $0.step == step.path }.sorted { $0.description < $1.description }
-      guard let id = ids.first, let check = step.checks.first, check.isAskedOnHost,
+    var posts: [Watch.Post] = []
+    for id in state.tasks.keys where steps.contains(Path.directory(of: id.step)) {
+      guard let step = state.index.step(id.step), let check = step.checks.first,
+        check.isAskedOnHost,
         let exchange = ExchangeBuilder(state, vault).poll(for: id, key: "watch")
       else { continue }
-      let destination: Destination = state.site(of: id).name.flatMap(hosts.binding.host).map(Destination.remote) ?? .local
+      let destination: Destination =
+        state.site(of: id).name.flatMap(hosts.binding.host).map(Destination.remote) ?? .local
+      let connect: @Sendable () async throws(TransportError) -> HostInquiry = {
+        [transport = hosts.transport] () throws(TransportError) in
+        try await HostInquiry.open(
+          transport, to: destination, name: Self.newName(), clock: SystemClock())
+      }
       do throws(TransportError) {
-        let host = try await HostInquiry.open(hosts.transport, to: destination, name: Self.newName(), clock: SystemClock())
-        questions.append((CheckAnswers.Question(task: TaskID(Path.directory(of: step.path)), check: check), host, exchange))
+        posts.append(
+          Watch.Post(
+            question: CheckAnswers.Question(
+              task: TaskID(Path.directory(of: step.path)), check: check),
+            exchange: exchange, host: try await connect(), reconnect: { try? await connect() }))
       } catch {
         throw .incomparable(destination.target, error.reason)
       }
     }
-    return Watch(questions)
+    return Watch(posts)
   }
 
   /// The run that has asked them; nil if there are none.

@@ -9,18 +9,26 @@ extension TrialFindings {
       var counts: [String: Int] = [:]
       for (work, count) in outage.failures {
         let names: [String] = work.map {
-          ($0.isRollback ? "the rollback of " : "") + $0.task.step + ($0.task.host.map { " on " + $0 } ?? "")
+          ($0.isRollback ? "the rollback of " : "") + $0.task.step
+            + ($0.task.host.map { " on " + $0 } ?? "")
         }
-        counts[names.isEmpty ? "before the first action" : "during " + Words.list(names.sorted()), default: 0] += count
+        counts[
+          names.isEmpty ? "before the first action" : "during " + Words.list(names.sorted()),
+          default: 0] += count
       }
       let worst: Set<Timeline.Work>? = outage.failures.max { $0.value < $1.value }?.key
-      let lines: [String] = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { "\($1) \($0)" }
+      let lines: [String] = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map {
+        "\($1) \($0)"
+      }
       add(
         RehearsalFinding(
           step: worst?.map(\.task.step).min(),
-          text: "the service is away: \(counts.values.reduce(0, +)) of \(outage.requests) requests failed",
+          text:
+            "the service is away: \(counts.values.reduce(0, +)) of \(outage.requests) requests failed",
           details: [Printable.text(outage.check)] + lines.prefix(6),
-          remedy: "take each host out of service before it is changed, and put it back when it is healthy"))
+          remedy:
+            "take each host out of service before it is changed, and put it back when it is healthy"
+        ))
     }
   }
 
@@ -29,25 +37,29 @@ extension TrialFindings {
     boot.remove(reported)
     reported.formUnion(boot.names)
     let when: String = "after the \(boot.isAfterRollback ? "rollback" : "run") and a boot"
-    let remedy: String = "make it last: enable the unit, which needs an [Install] section, or save the setting"
+    let remedy: String =
+      "make it last: enable the unit, which needs an [Install] section, or save the setting"
     var checks: [CheckAnswers.Question: Bool] = boot.checks
     func take(_ step: StepPath?) -> [String] {
       let own: [CheckAnswers.Question: Bool] = checks.filter { $0.key.task.step == step }
       checks = checks.filter { own[$0.key] == nil }
-      return own.map { Printable.text($0.check.text) + ($1 ? "  holds now" : "  fails now") }.withoutRepeats.sorted()
+      return own.map { Printable.text($0.check.text) + ($1 ? "  holds now" : "  fails now") }
+        .withoutRepeats.sorted()
     }
     for step in boot.changes.map({ boot.steps[$0.item] }).withoutRepeats {
       let changes: [HostChange] = boot.changes.filter { boot.steps[$0.item] == step }
       add(
         RehearsalFinding(
           step: step, text: "\(when), \(Self.hosts(of: changes)) did not come back as before it",
-          details: ChangeList(changes).lines + take(step), remedy: remedy + Self.hint(changes[0].item.name)))
+          details: ChangeList(changes).lines + take(step),
+          remedy: remedy + Self.hint(changes[0].item.name)))
     }
     for step in checks.keys.map(\.task.step).withoutRepeats.sorted() {
       add(
         RehearsalFinding(
           step: step, text: "\(when), its check gives another answer", details: take(step),
-          remedy: "make the change last, or have the step put it into effect" + Self.hint("check:" + step)))
+          remedy: "make the change last, or have the step put it into effect"
+            + Self.hint("check:" + step)))
     }
   }
 }

@@ -45,7 +45,9 @@ struct TrialFindings {
     excused.ignored.formUnion(round.verdict.ignored)
     excused.kept.merge(round.verdict.kept) { first, _ in first }
     addUncompared(round.verdict.leftovers)
-    let new = round.verdict.leftovers.filter { !reported.contains($0.change.item.name) && !$0.isUncompared }
+    let new = round.verdict.leftovers.filter {
+      !reported.contains($0.change.item.name) && !$0.isUncompared
+    }
     for step in new.map(\.step).withoutRepeats {
       add(new.filter { $0.step == step }, of: step, when: when)
     }
@@ -135,8 +137,11 @@ struct TrialFindings {
       }
       add(
         RehearsalFinding(
-          text: "the data of \(store.title) on \(Self.hosts(of: changes)) may have changed, and can't be compared",
-          details: ["\(Words.count(changes.count, "file")) in \(store.directory) changed, and there is no dump from both ends"],
+          text:
+            "the data of \(store.title) on \(Self.hosts(of: changes)) may have changed, and can't be compared",
+          details: [
+            "\(Words.count(changes.count, "file")) in \(store.directory) changed, and there is no dump from both ends"
+          ],
           remedy: "give a command that prints that data:  --describe \(store.directory)='COMMAND'"
             + Self.hint(store.directory)))
     }

@@ -14,11 +14,13 @@ extension TrialHosts {
     other.binding = binding
     other.binding.hosts = self.binding.hosts
     other.binding.groups = binding.groups.mapValues { $0.filter(names.contains) }
-    let round: Round = Round(RoundRun(other, test), Excuses(ignoring: [], places: []), interruption: nil)
+    let round: Round = Round(
+      RoundRun(other, test), Excuses(ignoring: [], places: []), interruption: nil)
     guard let failure = try await round.runAlone() else { return }
     let step: String = failure.step.map { $0 + ": " } ?? ""
     throw .setUp(
       "\(plan.name), which prepares the hosts, did not succeed: \(step)\(failure.text)",
-      help: failure.details.isEmpty ? "correct it, or the image" : failure.details.joined(separator: " "))
+      help: failure.details.isEmpty
+        ? "correct it, or the image" : failure.details.joined(separator: " "))
   }
 }

@@ -32,7 +32,8 @@ extension Plan {
     mapSteps { step in
       guard step.reboots else { return step }
       var step = step
-      let action: Action? = areRehearsed ? .run(Code(text: Step.rebootCode, origin: step.origin)) : nil
+      let action: Action? =
+        areRehearsed ? .run(Code(text: Step.rebootCode, origin: step.origin)) : nil
       (step.action, step.checks, step.unless, step.retry) = (action, [], [], nil)
       if areRehearsed { (step.rollback, step.rerunIfInterrupted) = (.refused("a reboot"), true) }
       return step

@@ -8,7 +8,10 @@ struct TrialSchedule {
   /// How many cuts there are, of which `rounds` may have only some.
   let possibleCuts: Int
 
-  init(_ whole: Round.Outcome, _ index: PlanIndex, steps: Int, kills: Int, cuts: Int = 0, boots: Bool = false) {
+  init(
+    _ whole: Round.Outcome, _ index: PlanIndex, steps: Int, kills: Int, cuts: Int = 0,
+    boots: Bool = false
+  ) {
     var seen: Set<StepPath> = []
     candidates = whole.done.filter { instance in
       guard seen.insert(instance.path).inserted, let step = index.step(instance.path) else {
@@ -21,22 +24,30 @@ struct TrialSchedule {
     let all: [Progression.Interruption] = Self.cuts(of: whole, index)
     possibleCuts = all.count
     rounds =
-      (boots ? [.boot] : []) + Self.spread(steps, over: candidates).map(Progression.Interruption.after)
+      (boots ? [.boot] : [])
+      + Self.spread(steps, over: candidates).map(Progression.Interruption.after)
       + all.prefix(cuts)
       + Self.spread(kills, over: Array(0..<whole.actions)).map { .kill($0 + 1) }
   }
 
   /// In the order of what they are likely to show. Every step has its turn before any has a second: first the cut before
   /// its last command, where most is half done, then the one before its first, and then a resume from the former.
-  private static func cuts(of whole: Round.Outcome, _ index: PlanIndex) -> [Progression.Interruption] {
+  private static func cuts(of whole: Round.Outcome, _ index: PlanIndex) -> [Progression
+    .Interruption]
+  {
     let queues: [[Progression.Interruption]] = whole.done.map(\.path).withoutRepeats
       .compactMap(index.step).map { step in
         let places: [Cut] = Cut.all(in: step)
         let inner: [Cut] = places.dropFirst().reversed()
         let undone: [Progression.Interruption] =
-          !step.canBeUndone ? [] : (inner.prefix(1) + places.prefix(1) + inner.dropFirst()).map { .cut($0, resumes: false) }
+          !step.canBeUndone
+          ? []
+          : (inner.prefix(1) + places.prefix(1) + inner.dropFirst()).map {
+            .cut($0, resumes: false)
+          }
         let resumed: [Progression.Interruption] = inner.map { .cut($0, resumes: true) }
-        return Array(undone.prefix(2) + resumed.prefix(1) + undone.dropFirst(2) + resumed.dropFirst())
+        return Array(
+          undone.prefix(2) + resumed.prefix(1) + undone.dropFirst(2) + resumed.dropFirst())
       }
     return (0..<(queues.map(\.count).max() ?? 0)).flatMap { turn in
       queues.compactMap { $0.dropFirst(turn).first }

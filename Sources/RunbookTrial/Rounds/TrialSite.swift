@@ -43,7 +43,9 @@ struct TrialHosts: Sendable {
       try? await Task.sleep(for: pause)
       let more = try await look()
       all += more
-      if more.allSatisfy({ excuses.reason(for: $0.item.name) ?? excuses.reason(for: $0) != nil }) { break }
+      if more.allSatisfy({ excuses.reason(for: $0.item.name) ?? excuses.reason(for: $0) != nil }) {
+        break
+      }
     }
     return all
   }

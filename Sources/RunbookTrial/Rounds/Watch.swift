@@ -14,6 +14,15 @@ final class Watch: Sendable {
     var failures: [Set<Timeline.Work>: Int] = [:]
   }
 
+  /// A check, and the host that is asked it.
+  struct Post: Sendable {
+    let question: CheckAnswers.Question
+    /// Asks it once.
+    let exchange: Exchange
+    let host: HostInquiry
+    let reconnect: @Sendable () async -> HostInquiry?
+  }
+
   private struct State {
     var work: Set<Timeline.Work> = []
     var outages: [String: Outage] = [:]
@@ -23,13 +32,8 @@ final class Watch: Sendable {
 
   private let state: Mutex<State> = Mutex(State())
 
-  /// - Parameter questions: each with the exchange that asks it once.
-  init(
-    _ questions: [(question: CheckAnswers.Question, host: HostInquiry, exchange: Exchange)]
-  ) {
-    let tasks: [Task<Void, Never>] = questions.map { question, host, exchange in
-      Task { await poll(question, on: host, with: exchange) }
-    }
+  init(_ posts: [Post]) {
+    let tasks: [Task<Void, Never>] = posts.map { post in Task { await poll(at: post) } }
     state.withLock { $0.tasks = tasks }
   }
 
@@ -48,23 +52,32 @@ final class Watch: Sendable {
     return state.withLock { $0.outages.sorted { $0.key < $1.key }.map(\.value) }
   }
 
-  private func poll(_ question: CheckAnswers.Question, on host: HostInquiry, with first: Exchange) async {
-    var exchange: Exchange = first
+  private func poll(at post: Post) async {
+    let question: CheckAnswers.Question = post.question
+    var (exchange, host): (Exchange, HostInquiry?) = (post.exchange, post.host)
     var number: Int = 0
     while !state.withLock(\.isOver) {
       number += 1
       exchange.key = "watch-\(number)"
       // A host that is booting answers nothing, which says nothing of the service.
-      guard let reply = try? await host.ask(exchange) else { break }
+      guard let reply = try? await host?.ask(exchange) else {
+        await host?.close()
+        try? await Task.sleep(for: .milliseconds(250))
+        host = await post.reconnect()
+        continue
+      }
       state.withLock { state in
         let name: String = question.task.step + " " + question.check.text
-        var outage: Outage = state.outages[name] ?? Outage(step: question.task.step, check: question.check.text)
+        var outage: Outage =
+          state.outages[name] ?? Outage(step: question.task.step, check: question.check.text)
         outage.requests += 1
-        if reply.answers.contains(where: { $0.answer != .holds }) { outage.failures[state.work, default: 0] += 1 }
+        if reply.answers.contains(where: { $0.answer != .holds }) {
+          outage.failures[state.work, default: 0] += 1
+        }
         state.outages[name] = outage
       }
       try? await Task.sleep(for: .milliseconds(50))
     }
-    await host.close()
+    await host?.close()
   }
 }

@@ -63,7 +63,8 @@ extension RunCommand {
     guard !isTakenOver, !isNew, goesOn(after: run.state),
       Caller.has(.operate, on: try await store.state(of: id))
     else {
-      let status: ExitStatus = try await RunningRun(store: store, summary: run, manner: manner).result()
+      let status: ExitStatus = try await RunningRun(store: store, summary: run, manner: manner)
+        .result()
       // A rollback that somebody has asked for is their success, and no deployment.
       return run.state == .ended(.rolledBack) ? .failed : status
     }
@@ -127,7 +128,9 @@ extension RunCommand {
         try await Task.sleep(for: .seconds(1))
         continue
       }
-      if said != nil, let caller = CallerTerminal.current, await !blocking({ caller.answersRollCall() }) {
+      if said != nil, let caller = CallerTerminal.current,
+        await !blocking({ caller.answersRollCall() })
+      {
         await line.leave()
         continue
       }

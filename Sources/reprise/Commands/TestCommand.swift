@@ -23,7 +23,8 @@ struct TestCommand: Command {
       and the host of each step fails once. \
 
       With --image or --on the runbook is run and rolled back for real, whole and up to each step. The hosts' \
-      files, services and ports, and the runbook's checks, must then be as before. That applies only to tests \
+      files, packages, services, ports and databases, and the runbook's checks, must then be as before. With --image, \
+      actions are also made to fail between their commands, and the hosts are booted. That applies only to tests \
       without failures.
 
       Exits with 1 if a test fails, or 65 if a runbook or test has errors.

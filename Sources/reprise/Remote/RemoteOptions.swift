@@ -58,7 +58,9 @@ enum RemoteOptions {
     guard let other = options.first(where: { !allowed.contains($0) }) else { return }
     throw .usage(
       "\(other) does not work through a server",
-      help: "the server uses its own runbooks, inventories, logins and state. To use others, run the command there")
+      help:
+        "the server uses its own runbooks, inventories, logins and state. To use others, run the command there"
+    )
   }
 
   /// Those that the server adds, as it does for the page.

@@ -63,7 +63,11 @@ import RunbookSystem
     if !isAsSeen { manner.output.write("These are not the changes that you saw.\n") }
     if review.isSettled, isAsSeen, review.isEmpty || isConfirmed { return .agreed(correction) }
     if !Caller.has(.force, on: state) {
-      write([Line("You lack the role `force`: you can't rewind, keep or repeat a finished step, or correct after an answer.", .attention)])
+      write([
+        Line(
+          "You lack the role `force`: you can't rewind, keep or repeat a finished step, or correct after an answer.",
+          .attention)
+      ])
     }
     if manner.isAttended, let end = ask(about: correction, review, choices) { return end }
     let text = CorrectionText(review.offer, commands: commands)

@@ -17,7 +17,9 @@ import Synchronization
   /// - Returns: the run, and whether another person has stopped it or acted with it. An answer does not count.
   func follow(waitsForStart: Bool) async throws -> (run: RunSummary, isTakenOver: Bool)? {
     let isInterrupted: Mutex<Bool> = Mutex(false)
-    let interruptions: Interruptions = Interruptions(lastWord: manner.commands.show(id), farewell: nil) {
+    let interruptions: Interruptions = Interruptions(
+      lastWord: manner.commands.show(id), farewell: nil
+    ) {
       isInterrupted.withLock { $0 = true }
     }
     interruptions.start(screen: nil)

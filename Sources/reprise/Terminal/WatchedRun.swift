@@ -66,7 +66,9 @@ import Synchronization
     do {
       // A rewind asks its questions again.
       let state = session.opening.state
-      let ahead = state.corrections.rewind == nil || manner.answers.isEmpty ? state : state.assuming([.rewindEnded]).corrected
+      let ahead =
+        state.corrections.rewind == nil || manner.answers.isEmpty
+        ? state : state.assuming([.rewindEnded]).corrected
       for answer in manner.answers { try answer.check(against: ahead, manner.commands) }
     } catch {
       await session.journal.release()
@@ -86,7 +88,9 @@ import Synchronization
     let (commands, sender) = AsyncStream.makeStream(of: OperatorCommand.self)
     // A run goes on without its caller.
     if Caller.current != nil { signal(CommandKeeper.abandonment, SIG_IGN) }
-    let interruptions = Interruptions(lastWord: manner.commands.resume(session.opening.state), farewell: farewell(manner)) {
+    let interruptions = Interruptions(
+      lastWord: manner.commands.resume(session.opening.state), farewell: farewell(manner)
+    ) {
       screen.show(.detaching)
       sender.yield(.detach)
     }
@@ -94,7 +98,8 @@ import Synchronization
     if manner.isAttended { listen(interruptions, screen, sender) }
     screen.start()
     var isShown = true
-    let messenger = Messenger(session.store, state: manner.common.location.state, for: session.run) { notice in
+    let messenger = Messenger(session.store, state: manner.common.location.state, for: session.run)
+    { notice in
       if isShown {
         screen.show(.engine(.notice(notice)))
       } else {
@@ -121,7 +126,8 @@ import Synchronization
       throw error
     }
     if end != .stopped(.rewound) {
-      manner.output.write(session.changedSecrets(standingIn: state).map(\.line).rendered(manner.style))
+      manner.output.write(
+        session.changedSecrets(standingIn: state).map(\.line).rendered(manner.style))
       await close(end, state, manner, hasRecorded: newEvents > 0)
     }
     let status =
@@ -133,14 +139,20 @@ import Synchronization
     interruptions.stop()
     if end == .stopped(.rewound) {
       interruptions.restoreSignals()
-      return try await goOn(afterRewindOf: state, events: session.eventCount + newEvents, prompted: session.prompted, manner)
+      return try await goOn(
+        afterRewindOf: state, events: session.eventCount + newEvents, prompted: session.prompted,
+        manner)
     }
     if manner.isAttended, end == .stopped(.inDoubt), Caller.has(.force, on: state) {
       interruptions.restoreSignals()
       let events = session.eventCount + newEvents
       if var next = try await decideAboutChanges(state, events: events, manner) {
         let question = try ResumeCommand.parse([session.run])
-        guard try await next.session.admit(agrees: { question.agrees(despite: $0, to: state.runID, manner) }) else { return .stopped }
+        guard
+          try await next.session.admit(agrees: {
+            question.agrees(despite: $0, to: state.runID, manner)
+          })
+        else { return .stopped }
         return try await next.drive(manner)
       }
     }
@@ -150,8 +162,11 @@ import Synchronization
   /// What Ctrl-C tells a remote caller who may not stop the run. Nil for anybody else.
   private func farewell(_ manner: Manner) -> String? {
     if Caller.has(.operate, on: session.opening.state) { return nil }
-    let lead: Line = Line("Run \(session.run) goes on, since stopping it needs the role `operate`. To watch it:  ", .attention)
-    return lead.ending(with: manner.commands.logs(session.run, "--follow")).rendered(manner.common.errorStyle)
+    let lead: Line = Line(
+      "Run \(session.run) goes on, since stopping it needs the role `operate`. To watch it:  ",
+      .attention)
+    return lead.ending(with: manner.commands.logs(session.run, "--follow")).rendered(
+      manner.common.errorStyle)
   }
 
   /// The edited runbook may have other secrets, hosts and receivers, so it gets a session of its own.
@@ -161,7 +176,8 @@ import Synchronization
     var options = manner.driveOptions
     options.expectedEvents = events
     let resumed = try await RunSession.resume(
-      session.store, run: session.run, { _ in ResumeOptions(afterRewindOf: state) }, options: options)
+      session.store, run: session.run, { _ in ResumeOptions(afterRewindOf: state) },
+      options: options)
     guard case .success(var next) = resumed else {
       await close(.stopped(.rewound), state, manner, hasRecorded: true)
       return .stopped
@@ -236,9 +252,15 @@ import Synchronization
     // Somebody may have edited the runbook or a file while the question was waiting.
     let approve: @Sendable (OperatorCommand) -> Void = { command in
       Task {
-        guard let now = try? await store.state(of: state.runID), let edit = await PendingEdit(undecidedOf: now, in: store)
-        else { return _ = sender.yield(command) }
-        for line in ["Not approved: choose a version first.", "Edited: " + edit.subject] { screen.show(.engine(.notice(line))) }
+        guard let now = try? await store.state(of: state.runID),
+          let edit = await PendingEdit(undecidedOf: now, in: store)
+        else {
+          _ = sender.yield(command)
+          return
+        }
+        for line in ["Not approved: choose a version first.", "Edited: " + edit.subject] {
+          screen.show(.engine(.notice(line)))
+        }
         sender.yield(.detach)
       }
     }
@@ -255,7 +277,8 @@ import Synchronization
         !state.mayAnswerHere(question.step)
       {
         switch CommandError.mayNotAnswer(question.step, state) {
-        case .usage(let what, let help), .forbidden(let what, let help): screen.show(.engine(.notice("\(what); \(help)")))
+        case .usage(let what, let help), .forbidden(let what, let help):
+          screen.show(.engine(.notice("\(what); \(help)")))
         default: break
         }
         return
@@ -312,7 +335,8 @@ import Synchronization
       }
       if state.binding.command != nil, !manner.isJSON {
         let folded = try? await FoldedOutput(state, in: session.store).lines(manner.commands)
-        manner.output.write((folded ?? ["The hosts' output can't be read from the state."]).rendered(manner.style))
+        manner.output.write(
+          (folded ?? ["The hosts' output can't be read from the state."]).rendered(manner.style))
       }
       if state.binding.command != nil {
         manner.output.write(OmittedHostsText.lines(state).rendered(manner.style))
@@ -332,11 +356,17 @@ import Synchronization
     case .journalFailed(.forgotten(let run, let host)) where state.isContainer(.host(host)):
       let offer: String =
         state.host(named: host)?.place == nil
-        ? "If the context has changed, switch back and resume. Otherwise:  " : "To continue in it anyway:  "
+        ? "If the context has changed, switch back and resume. Otherwise:  "
+        : "To continue in it anyway:  "
       lines =
-        [Line("\(host) has nothing left of run \(run). If the container was replaced, it lacks the steps so far.", .bad)]
+        [
+          Line(
+            "\(host) has nothing left of run \(run). If the container was replaced, it lacks the steps so far.",
+            .bad)
+        ]
         + Line(offer).ending(with: manner.commands.resume(run, Safeguard.flag([.reinstalledHost])))
-        + Line("Run \(run) stopped. To continue without it:  ").ending(with: manner.commands.resume(run, Commands.without([host])))
+        + Line("Run \(run) stopped. To continue without it:  ").ending(
+          with: manner.commands.resume(run, Commands.without([host])))
     case .journalFailed(let error):
       Output.error.write(
         ErrorText(commands: manner.commands, style: manner.common.errorStyle).text(error))
@@ -345,7 +375,8 @@ import Synchronization
     manner.output.write(lines.rendered(manner.style))
   }
 
-  private func lines(after error: JournalError, _ text: (RunSummary.State) -> ClosingText) -> [Line] {
+  private func lines(after error: JournalError, _ text: (RunSummary.State) -> ClosingText) -> [Line]
+  {
     switch error {
     case .lockHeld: text(.interrupted).lines(unrecorded: "When that run has ended")
     case .owned, .superseded: text(.stopped(.superseded)).lines

@@ -71,12 +71,15 @@ struct TestedRunbook {
     for test in cases {
       let start = clock.now().milliseconds
       var result = Test(
-        test: test, findings: missingInputs(test, loaded.plan), milliseconds: 0, isImplied: isImplied)
+        test: test, findings: missingInputs(test, loaded.plan), milliseconds: 0,
+        isImplied: isImplied)
       if result.findings.isEmpty {
         let binding: Binding
         do throws(CommandError) {
-          binding = try RunbookDirectory.bind(loaded, inventory: real?.options.on ?? inventory, inputs: test.inputs)
-            .binding
+          binding = try RunbookDirectory.bind(
+            loaded, inventory: real?.options.on ?? inventory, inputs: test.inputs
+          )
+          .binding
         } catch {
           guard case .mistakes(let found) = error else { throw error }
           mistakes += found
@@ -86,7 +89,8 @@ struct TestedRunbook {
           result.trial = try await real.run(test, of: loaded, on: binding, from: inventory)
           result.findings = result.trial?.findings ?? []
         } else {
-          let invented = try await InventedOutputs(for: test, isWritten: !isImplied, loaded.plan, binding)
+          let invented = try await InventedOutputs(
+            for: test, isWritten: !isImplied, loaded.plan, binding)
           let examination = try await Examination(Rehearsal(invented.test, loaded.plan, binding))
           coverage.formUnion(examination.coverage)
           result.findings = examination.findings + [invented.warning].compactMap(\.self)
@@ -103,7 +107,8 @@ struct TestedRunbook {
   private static func forRealHosts(_ tests: [TestCase], _ plan: Plan) -> [TestCase] {
     var seen: Set<[String]> = []
     let fitting = tests.filter { test in
-      let given = test.inputs.map { "\($0)=\($1)" }.sorted() + test.presetAnswers(for: plan).map(\.text)
+      let given =
+        test.inputs.map { "\($0)=\($1)" }.sorted() + test.presetAnswers(for: plan).map(\.text)
       return test.fitsRealHosts && seen.insert(given).inserted
     }
     var plain = TestCase(name: impliedName, title: "all goes well", origin: plan.origin)
@@ -132,7 +137,8 @@ struct TestedRunbook {
       RehearsalFinding(
         text: "the test gives no value for input `\(input.name)`",
         remedy: isOnHosts
-          ? "add --input \(input.name)=…" : "input \(input.name) = \(input.type == .string ? "\"…\"" : "…")")
+          ? "add --input \(input.name)=…"
+          : "input \(input.name) = \(input.type == .string ? "\"…\"" : "…")")
     }
   }
 
@@ -173,7 +179,8 @@ struct TestedRunbook {
       }
       line.append(text, .quiet)
     }
-    return [line] + test.errors.flatMap { Self.lines($0, .failed) } + (test.trial?.notes ?? []).map { Line("  " + $0, .quiet) }
+    return [line] + test.errors.flatMap { Self.lines($0, .failed) }
+      + (test.trial?.notes ?? []).map { Line("  " + $0, .quiet) }
   }
 
   private static func lines(_ finding: RehearsalFinding, _ state: ShownState) -> [Line] {

@@ -42,7 +42,8 @@ struct TrialOptions: ParsableArguments {
   var exhaustive: Bool = false
   @Option(
     help: ArgumentHelp(
-      "A step whose checks must hold during the whole run and its rollback; may be repeated.", valueName: "step"))
+      "A step whose checks must hold during the whole run and its rollback; may be repeated.",
+      valueName: "step"))
   var watch: [String] = []
   @Option(
     help: ArgumentHelp(
@@ -50,10 +51,12 @@ struct TrialOptions: ParsableArguments {
       valueName: "name=command"))
   var describe: [String] = []
   @Option(
-    help: ArgumentHelp("With --image: a runbook that gives the hosts their starting state.", valueName: "name"))
+    help: ArgumentHelp(
+      "With --image: a runbook that gives the hosts their starting state.", valueName: "name"))
   var prepare: String?
   @Option(
-    help: ArgumentHelp("Leave out these steps or phases, comma-separated; may be repeated.", valueName: "step"))
+    help: ArgumentHelp(
+      "Leave out these steps or phases, comma-separated; may be repeated.", valueName: "step"))
   var skip: [String] = []
   @Flag(help: "With --image: stop at the first failed round, and keep its containers.")
   var keep: Bool = false
@@ -72,11 +75,13 @@ struct TrialOptions: ParsableArguments {
       throw ValidationError("--keep, --all-hosts and --prepare require --image")
     }
     if !isReal, cuts != nil || exhaustive || !(watch + describe + skip).isEmpty {
-      throw ValidationError("--cuts, --exhaustive, --watch, --describe and --skip require --image or --on")
+      throw ValidationError(
+        "--cuts, --exhaustive, --watch, --describe and --skip require --image or --on")
     }
     if cuts ?? 0 < 0 { throw ValidationError("--cuts takes a number from 0") }
     if describe.contains(where: { $0.wholeMatch(of: /(?s)[\w\/.\-]+=.*\S.*/) == nil }) {
-      throw ValidationError("--describe takes NAME=COMMAND, such as /var/lib/etcd='etcdctl get --prefix \"\"'")
+      throw ValidationError(
+        "--describe takes NAME=COMMAND, such as /var/lib/etcd='etcdctl get --prefix \"\"'")
     }
     if !isReal, stops != nil || !ignore.isEmpty {
       throw ValidationError("--stops and --ignore require --image or --on")
@@ -107,7 +112,10 @@ struct TrialOptions: ParsableArguments {
     }
   }
 
-  func run(_ test: TestCase, of loaded: RunbookDirectory.Loaded, on binding: Binding, from inventory: String?) async throws
+  func run(
+    _ test: TestCase, of loaded: RunbookDirectory.Loaded, on binding: Binding,
+    from inventory: String?
+  ) async throws
     -> Trial.Result
   {
     let place: Trial.Place
@@ -126,23 +134,34 @@ struct TrialOptions: ParsableArguments {
     var trial: Trial.Options = options.trial(at: place)
     trial.watched = Set(try options.watch.map { try Self.watched($0, in: loaded.plan) })
     if let other = options.prepare {
-      let prepared = try RunbookDirectory.load(other, in: Path.directory(of: loaded.plan.origin.file))
-      let inputs: [String: String] = test.inputs.filter { name, _ in prepared.plan.inputs.contains { $0.name == name } }
-      trial.preparation = (prepared.plan, try RunbookDirectory.bind(prepared, inventory: inventory, inputs: inputs).binding)
+      let prepared = try RunbookDirectory.load(
+        other, in: Path.directory(of: loaded.plan.origin.file))
+      let inputs: [String: String] = test.inputs.filter { name, _ in
+        prepared.plan.inputs.contains { $0.name == name }
+      }
+      trial.preparation = (
+        prepared.plan,
+        try RunbookDirectory.bind(prepared, inventory: inventory, inputs: inputs).binding
+      )
     }
-    let narrowed: Binding = try binding.narrowed(to: StepSelection(only: [], skip: skipped, startAt: nil), loaded.plan)
+    let narrowed: Binding = try binding.narrowed(
+      to: StepSelection(only: [], skip: skipped, startAt: nil), loaded.plan)
     return try await Trial.run(test, of: loaded, on: narrowed, trial) {
       Output.error.write(Printable.text("\(name): \($0)") + "\n")
     }
   }
 
   private static func watched(_ name: String, in plan: Plan) throws(CommandError) -> StepPath {
-    let steps: [TaskID] = PlanIndex(plan).steps.filter { !$0.checks.isEmpty }.map { TaskID($0.path) }
+    let steps: [TaskID] = PlanIndex(plan).steps.filter { !$0.checks.isEmpty }.map {
+      TaskID($0.path)
+    }
     let named: [StepPath] = TaskName(name).fitting(steps).map(\.step)
     guard named.count == 1 else {
       throw .usage(
         "--watch \(name) does not name one step of \(plan.name) that has a check",
-        help: steps.isEmpty ? "add a step that checks the service" : "choose among " + Words.list(steps.map(\.step), most: 12))
+        help: steps.isEmpty
+          ? "add a step that checks the service"
+          : "choose among " + Words.list(steps.map(\.step), most: 12))
     }
     return named[0]
   }
@@ -154,10 +173,12 @@ extension TrialOptions {
     let isSingle = on != nil && kills == 0
     var options = Trial.Options(
       place: place, directories: compare.unlessEmpty ?? (on == nil ? ["/"] : Self.ownDirectories),
-      ignoring: ignore, steps: stops ?? (exhaustive ? .max : isSingle ? 0 : 12), kills: kills ?? (on == nil ? 0 : 3))
+      ignoring: ignore, steps: stops ?? (exhaustive ? .max : isSingle ? 0 : 12),
+      kills: kills ?? (on == nil ? 0 : 3))
     options.cuts = cuts ?? (exhaustive ? .max : on == nil ? 8 : 0)
     for parts in describe.map({ $0.pieces(between: "=", maxSplits: 1) }) {
-      options.descriptions[parts[0].count > 1 ? parts[0].replacing(/\/+$/, with: "") : parts[0]] = parts[1]
+      options.descriptions[parts[0].count > 1 ? parts[0].replacing(/\/+$/, with: "") : parts[0]] =
+        parts[1]
     }
     return options
   }

@@ -10,7 +10,9 @@ struct QuestionCards {
   private var words: ReportWords { view.words }
 
   var markup: Markup {
-    guard state.question != nil else { return "\(state.questionsAhead.map { card($0, [TaskID($0.path)]) })" }
+    guard state.question != nil else {
+      return "\(state.questionsAhead.map { card($0, [TaskID($0.path)]) })"
+    }
     let cards = Dictionary(grouping: state.questions, by: \.instance).values
       .sorted { $0[0].description < $1[0].description }
       .compactMap { ids in state.index.step(ids[0].step).map { card($0, ids) } }
@@ -25,7 +27,9 @@ struct QuestionCards {
         answer.isApproved
           ? words("Approved beforehand by ", "Approuvé d'avance par ") + answer.by
           : words("Denied beforehand by ", "Refusé d'avance par ") + answer.by
-      } ?? words("An answer takes effect when the run starts.", "Une réponse prend effet au démarrage.")
+      }
+      ?? words(
+        "An answer takes effect when the run starts.", "Une réponse prend effet au démarrage.")
     return "<p class=\"note\">\(text)</p>"
   }
 

@@ -22,14 +22,15 @@ struct StatusBanner {
       summary.dueAt != nil
       ? ""
       : summary.owner == nil
-      ? "<span class=\"clock\">\(DurationText.clock(end.milliseconds - start.milliseconds))</span>"
-      : view.timer(since: start, isClock: true)
+        ? "<span class=\"clock\">\(DurationText.clock(end.milliseconds - start.milliseconds))</span>"
+        : view.timer(since: start, isClock: true)
     let since: Markup? = status.since.map {
       "<span>\(words("since", "depuis")) \(clock.time($0)) (\(view.timer(since: $0)))</span>"
     }
     let owner: Markup? = owner.map { "<span>\($0)</span>" }
     let started =
-      (summary.notStarted == nil && summary.dueAt == nil ? words("started", "lancée le") : words("recorded", "noté le"))
+      (summary.notStarted == nil && summary.dueAt == nil
+        ? words("started", "lancée le") : words("recorded", "noté le"))
       + " \(clock.dateAndMinute(start)) " + words("by", "par")
     return """
       <div class="banner \(status.tone.name)\(status.shown == .running ? " busy" : "")" \
