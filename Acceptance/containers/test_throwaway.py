@@ -19,7 +19,8 @@ def engine():
     with engines.podman() as engine:
         engine.start("model")
         engine.sh(
-            "model", "echo hello >/etc/motd; mkdir -p /srv/a/b /var/log /var/lib; echo old >/srv/a/b/deep"
+            "model",
+            "echo hello >/etc/motd; mkdir -p /srv/a/b /var/log /var/lib; echo old >/srv/a/b/deep",
         )
         engine.client("commit", '--change=CMD ["sh"]', "model", IMAGE)
         engine.remove("model")

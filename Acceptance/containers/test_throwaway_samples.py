@@ -56,7 +56,11 @@ def test_a_correct_runbook_passes(bench, name, options):
     "name, options, cause",
     [
         ("m01-hold-lost", [], r"✗ upgrade: .*\n +package:shop  hold lost"),
-        ("m04-not-enabled", [], r"✗ start: after the run and a boot.*\n +service:worker  no longer"),
+        (
+            "m04-not-enabled",
+            [],
+            r"✗ start: after the run and a boot.*\n +service:worker  no longer",
+        ),
         ("m12-half-done", [], r"✗ publish: if it fails.*\n.*\n +/srv/docs  is missing"),
         ("m19-no-drain", ["--watch=before"], r"✗ workers\S*: the service is away: \d+ of \d+"),
     ],

@@ -18,12 +18,13 @@ struct FailurePoints {
     guard !script.contains(/set +\+\w*e/) else { return }
     let bytes: [UInt8] = Array(script.utf8)
     func text(_ range: Range<Int>) -> String { String(decoding: bytes[range], as: UTF8.self) }
-    let commands: [ShellCode.Command] = ShellCode(script, wantsCommands: true).commands.filter(
-      \.isOutside)
+    let commands: [ShellCode.Command] = ShellCode(script, wantsCommands: true).commands.filter {
+      $0.isOutside && $0.name != "fi" && $0.name != "done"
+    }
     var starts: [Int] = []
     for (number, command) in commands.enumerated() {
       let lead: String = text((number == 0 ? 0 : commands[number - 1].offset)..<command.offset)
-      let assignments: Substring? = lead.firstMatch(
+      let assignments: Substring? = lead.suffix(1000).firstMatch(
         of: /(?:\b\w+=(?:"[^"]*"|'[^']*'|[^\s;&|"'])*(?:[ \t]|\\\n)+)+$/)?.0
       starts.append(command.offset - (assignments?.utf8.count ?? 0))
     }
