@@ -41,10 +41,10 @@ async def forward(
 
 async def serve(port: int, round_trip: float, rate: float, count: int) -> None:
     async def connect(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        await asyncio.sleep(round_trip)  # TCP's own handshake.
-        far_reader, far_writer = await asyncio.open_connection(ADDRESS, port)
         delay = round_trip / 2
         with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.sleep(round_trip)  # TCP's own handshake.
+            far_reader, far_writer = await asyncio.open_connection(ADDRESS, port)
             await asyncio.gather(
                 forward(reader, far_writer, delay, rate), forward(far_reader, writer, delay, rate)
             )

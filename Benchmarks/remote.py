@@ -18,7 +18,7 @@ from viewers import first_line, percentile_95, started
 
 STEPS: int = 20
 FOLLOWERS: int = 50
-LINES: int = 100
+LINES: int = 20
 
 
 class Caller:
@@ -50,7 +50,7 @@ def measure(server: Server, user: str, hosts: int, rounds: int) -> list[rows.Row
     site.write_body("steps", site.counted_steps(STEPS))
     site.write_body(
         "clock",
-        f"step tell {{ run `for i in $(seq {LINES}); do date +%s.%N; sleep 0.13; done` "
+        f"step tell on all {{ run `for i in $(seq {LINES}); do date +%s.%N; sleep 0.53; done` "
         'no rollback "a measurement" }\n',
     )
     site.write_body("watched", "".join(site.step(f"s{n}", "seq 20; sleep 1") for n in range(STEPS)))
@@ -76,20 +76,25 @@ def whole_run(caller: Caller, rounds: int) -> rows.Row:
 
 
 def delay(caller: Caller) -> rows.Row:
-    """Each line is the time at which it was printed."""
-    with caller.start("run", "clock") as process:
+    """Each line is the time at which it was printed. Most of the delay is the engine's, which polls the hosts for output."""
+    site = caller.site
+
+    def within(process: subprocess.Popen[str]) -> str:
         assert process.stdout
         delays = [
             time.time() - float(found[1])
             for line in process.stdout
-            if (found := re.search(r"tell \| (\d+\.\d+)", line))
+            if (found := re.search(r"\| (\d+\.\d+)", line))
         ]
-    rows.require("the lines that arrived", len(delays), LINES)
+        rows.require("the lines that arrived", len(delays), LINES * site.hosts)
+        return rows.duration(percentile_95(delays))
+
+    with caller.start("run", "clock") as process:
+        remote = within(process)
+    with started(site, "run", "clock.runbook", *site.options) as process:
+        local = within(process)
     work = "from a step's line to that screen: 95% within"
-    slowest = rows.duration(max(delays))
-    return rows.Row(
-        "remote", work, rows.duration(percentile_95(delays)), f"at most {slowest}", goal="250 ms"
-    )
+    return rows.Row("remote", work, remote, f"on the server: {local}", goal="250 ms")
 
 
 def followers(caller: Caller) -> list[rows.Row]:
