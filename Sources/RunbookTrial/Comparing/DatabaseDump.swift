@@ -33,6 +33,8 @@ struct DatabaseDump {
         object = kinds.first { line.hasPrefix($0.heading) }.map { heading, kind in
           "\(name)/\(kind)/\(line.dropFirst(heading.count + 1).dropLast())"
         }
+        // An empty table has data too, so that a diff shows the rows that it has lost.
+        if let object, object.hasPrefix(name + "/table-data/") { objects[object] = [] }
       } else if let object, says(line),
         line.prefixMatch(of: #/[/][*]!\d+ (SET|ALTER TABLE)|(UN)?LOCK |SET |USE /#) == nil
       {
