@@ -9,7 +9,8 @@ struct RealRewindTests {
   func endAsAFreshRunWould(takesFirstCommand: Bool) async throws {
     let options = LoopbackSSHD.Options(hostKeyTypes: ["ed25519"])
     try await LoopbackSSHD.run(count: RewindSetting.hosts.count, options: options) { servers in
-      for seed in Sample.of(1...100 as ClosedRange<UInt64>, 3, for: "real rewinds") {
+      // In 45, a kept backup comes before a kept step without a rollback, and a later step fails.
+      for seed in [45] + Sample.of(1...100 as ClosedRange<UInt64>, 3, for: "real rewinds") {
         let venue = try LoopbackRewinds(servers)
         do {
           let report = try await RewindTrial.run(seed: seed, takesFirstCommand: takesFirstCommand) {
