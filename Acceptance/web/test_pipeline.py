@@ -142,7 +142,7 @@ class Waiting(PipelineTest):
     def test_builds_that_wait_for_an_overlap_deploy_in_their_order(self):
         jobs = [self.held(1)]
         jobs += [self.deploy(build).says("Waiting") for build in (2, 3, 4)]
-        self.assertIn(self.latest()["run"], jobs[1].text)
+        jobs[1].says(self.latest()["run"])
         self.assertEqual(self.acted(), ["work 1"])
         self.remove("hold")
         for job in jobs:
