@@ -21,10 +21,14 @@ def bench():
         yield Bench(engine, "examples")
 
 
-def test_every_example_passes(bench):
-    said = bench.reprise(f"--runbooks={EXAMPLES}", "--image=examples", "--exhaustive", status=0)
+@pytest.mark.parametrize(
+    "name", sorted({file.stem for file in EXAMPLES.glob("*.runbook")} - {"site"})
+)
+def test_every_example_passes(bench, name):
+    options = [f"--runbooks={EXAMPLES}", "--image=examples", "--exhaustive"]
+    said = bench.reprise(name, *options, status=0)
     print(said)
-    assert said.count(" throwaway host") >= len(list(EXAMPLES.glob("*.runbook"))) - 1
+    assert " throwaway host" in said
 
 
 def test_the_release_passes_with_two_balancers_and_its_template(bench):
