@@ -72,7 +72,7 @@ def test_a_database_that_cannot_be_dumped_is_named(bench):
     bench.write("runbooks/hosts.csv", "name,address,role\ndb-1,127.0.9.1,db\n")
     steps = """hosts db where role == "db"
     step hide on db { run `chmod 0 /usr/lib/postgresql/*/bin/pg_dump` no rollback "a test" }"""
-    assert "can't be dumped on db-1" in bench.test(steps, status=0)
+    assert "PostgreSQL on db-1 may have changed" in bench.test(steps, status=1)
     bench.hosts(1)
 
 
@@ -91,7 +91,8 @@ def test_a_database_counts_as_compared_only_if_it_was_dumped_at_both_ends(bench)
     bench.hosts(1)
     steps = """step look on web {
       run `pg_ctlcluster 15 main start` rollback `pg_ctlcluster 15 main stop` }"""
-    notes = " ".join(
-        bench.test(steps, "--stops=0", "--ignore=/var/lib/postgresql", status=0).split()
-    )
+    # The server is not enabled, so a boot stops it.
+    names = ["/var/lib/postgresql", "port:tcp/5432", "service:postgresql*"]
+    options = [f"--ignore={name}" for name in names]
+    notes = " ".join(bench.test(steps, "--stops=0", *options, status=0).split())
     assert "PostgreSQL" not in notes and "were down, or can't be dumped on web-1" in notes
